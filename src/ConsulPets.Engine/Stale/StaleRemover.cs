@@ -90,17 +90,14 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         return StaleRules.Confirm(firstObservation, secondObservation);
     }
 
+    /// <summary>Plans the removal of a stale item with a new observation.</summary>
     public async Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
         StalePet staleItem,
-        string namespaceName,
+        ObservedWorkload workload,
         CancellationToken cancellationToken
     )
     {
-        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
-            namespaceName,
-            staleItem.PetSet,
-            cancellationToken
-        );
+        workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         return await PlanAsync(
             workload,
             AskEveryAgentAndWan,
@@ -133,13 +130,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     /// </summary>
     public async Task RemoveAsync(StalePet staleItem, ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        (PetSetObservation observation, ConsulPetPlan plan) = await PlanAsync(
-            workload,
-            AskEveryAgentAndWan,
-            set => RemoveStalePlanner.Plan(staleItem, set),
-            cancellationToken
-        );
+        (PetSetObservation observation, ConsulPetPlan plan) = await PlanAsync(staleItem, workload, cancellationToken);
         plan.Refusal?.Throw(staleItem);
         if (plan.Steps.Count == 0)
         {

@@ -19,7 +19,4 @@ public sealed class ConsulKey : ConsulKeyValue
     public string? KubeConfig => Location.KubeConfig;
 
     internal DataLocation Location { get; }
-
-    /// <summary>Whether piped input has selected all keys of a set, although it could have meant one key.</summary>
-    internal bool IsFromAmbiguousInput { get; init; }
 }

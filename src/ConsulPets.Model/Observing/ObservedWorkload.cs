@@ -13,6 +13,11 @@ internal sealed record ObservedWorkload
     /// <summary>The namespace and the name, for messages.</summary>
     public string FullName => $"{Namespace}/{Name}";
 
+    /// <summary>Returns whether a user's text is the name or the full name, in any letter case.</summary>
+    public bool HasName(string text) =>
+        text.Equals(Name, StringComparison.OrdinalIgnoreCase)
+        || text.Equals(FullName, StringComparison.OrdinalIgnoreCase);
+
     public required string Uid { get; init; }
 
     public required PetSetKind Kind { get; init; }

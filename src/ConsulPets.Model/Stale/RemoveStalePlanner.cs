@@ -16,36 +16,43 @@ internal static class RemoveStalePlanner
             return new ConsulPetPlan(target, [], refusal);
         }
 
-        RaftQuorum? quorumBefore = observation.Consul?.Quorum;
-        ObservedPeer? peer = FindPeer(staleItem, observation);
-        RaftQuorum? quorumAfter =
-            peer is { IsVoter: true } && quorumBefore is not null
-                ? quorumBefore with
-                {
-                    Voters = quorumBefore.Voters - 1,
-                }
-                : quorumBefore;
-        var steps = new List<ConsulPetStep>();
-        if (staleItem.Kind is StalePetKind.Member or StalePetKind.WanMember)
+        return new ConsulPetPlan(target, ListSteps([staleItem], observation));
+    }
+
+    /// <summary>Returns the steps that remove the items one after the other.</summary>
+    public static List<ConsulPetStep> ListSteps(IEnumerable<StalePet> staleItems, PetSetObservation observation)
+    {
+        List<ConsulPetStep> steps = [];
+        RaftQuorum? quorumBefore;
+        RaftQuorum? quorumAfter = observation.Consul?.Quorum;
+        foreach (StalePet item in staleItems)
         {
-            AddStep("remove the gossip member", staleItem.Name, staleItem.Reason);
+            // Each step shows the whole effect, because the leader removes the peer of a removed member by itself.
+            ObservedPeer? peer = FindPeer(item, observation);
+            quorumBefore = quorumAfter;
+            if (peer is { IsVoter: true } && quorumBefore is not null)
+            {
+                quorumAfter = quorumBefore with { Voters = quorumBefore.Voters - 1 };
+            }
+
+            if (item.Kind is StalePetKind.Member or StalePetKind.WanMember)
+            {
+                AddStep("remove the gossip member", item.Name, item.Reason);
+            }
+
+            if (item.Kind == StalePetKind.RaftPeer || peer is not null)
+            {
+                string reason = item.Kind == StalePetKind.RaftPeer ? item.Reason : "if it still exists";
+                AddStep("remove the Raft peer", item.NodeId ?? item.Name, reason);
+            }
+
+            if (item.Kind == StalePetKind.Volume)
+            {
+                AddStep("delete the data volume", item.Name, item.Reason);
+            }
         }
 
-        if (staleItem.Kind == StalePetKind.RaftPeer || peer is not null)
-        {
-            AddStep(
-                "remove the Raft peer",
-                staleItem.NodeId ?? staleItem.Name,
-                staleItem.Kind == StalePetKind.RaftPeer ? staleItem.Reason : "if it still exists"
-            );
-        }
-
-        if (staleItem.Kind == StalePetKind.Volume)
-        {
-            AddStep("delete the data volume", staleItem.Name, staleItem.Reason);
-        }
-
-        return new ConsulPetPlan(target, steps);
+        return steps;
 
         void AddStep(string action, string name, string reason) =>
             steps.Add(

@@ -3,7 +3,7 @@ using ConsulPets.Reports;
 
 namespace ConsulPets.Formatting;
 
-/// <summary>Repeats the first findings and the verdict below the table of checks, whose top scrolls away.</summary>
+/// <summary>Shows the first findings and the verdict below the table of checks, whose top scrolls away.</summary>
 internal static class CheckSummary
 {
     // With these limits, the summary fits a terminal of 100 columns and 30 lines.

@@ -13,10 +13,11 @@ public abstract class AgentCmdlet : PetSetCmdlet
     protected const string ByAddress = "Address";
 
     [Parameter(Position = 1, ParameterSetName = ByPetSet, ValueFromPipeline = true)]
+    [Alias("Name")]
     [SupportsWildcards]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    public virtual PetSetReference? PetSet { get; set; }
 
     [Parameter(Mandatory = true, ParameterSetName = ByAddress)]
     [ValidateNotNullOrEmpty]

@@ -6,7 +6,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ConsulPets.Engine;
 using ConsulPets.Formatting;
-using ConsulPets.Reports;
 
 namespace ConsulPets.Hosting;
 
@@ -178,11 +177,11 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>
     /// Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.
     /// </summary>
-    protected Task NotifyAsync(string text) => WriteRunnerCommandAsync(PlainText.Sanitize(text));
+    protected Task NotifyAsync(string text) => WriteHostTextAsync(PlainText.Sanitize(text));
 
     /// <summary>
-    /// Writes a line about the results. If another program can capture them, the line is only verbose, unless the call
-    /// asks for information.
+    /// Writes a line about the results. If another program can capture them, the line is ordinary information, which
+    /// PowerShell shows only on request.
     /// </summary>
     /// <param name="text">The line.</param>
     /// <param name="isLogged">
@@ -193,8 +192,8 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
             ? OnPipelineThreadAsync(() => WriteCapturedInformation(PlainText.Sanitize(text), isLogged))
             : NotifyAsync(text);
 
-    /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
-    protected Task WriteRunnerCommandAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
+    /// <summary>Writes text for the user as it is, with its colors or a runner's logging command.</summary>
+    protected Task WriteHostTextAsync(string text) => OnPipelineThreadAsync(() => WriteHostLine(text));
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
@@ -466,32 +465,10 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
 
     private void WriteCapturedInformation(string text, bool isLogged)
     {
-        ActionPreference preference = CommandStreams.GetInformationPreference(this);
-        bool showsInformation = preference == ActionPreference.Continue;
-        if (IsBound("InformationVariable") || (showsInformation && IsBound("InformationAction")))
-        {
-            WriteInformation(text, []);
-            return;
-        }
-
-        WriteVerbose(text);
-        if (CommandStreams.IsInformationRedirected(this))
-        {
-            // Scripts read a logged line from MessageData.Message, and the verdict from MessageData.
-            WriteInformation(isLogged ? new HostInformationMessage { Message = text } : text, []);
-        }
-        else if (isLogged && preference != ActionPreference.Ignore)
+        WriteInformation(text, []);
+        if (isLogged && CommandStreams.GetInformationPreference(this) == ActionPreference.SilentlyContinue)
         {
             ProgressLog.Write(this, text);
-        }
-        else if (showsInformation && CommandStreams.AreResultsDisplayed(this))
-        {
-            WriteInformation(text, []);
-        }
-        else if (showsInformation && Host.Name == "ConsoleHost" && ProgressLog.UsesStandardError)
-        {
-            // PowerShell would write the line to standard output, for example in front of JSON.
-            Console.Error.WriteLine(ReportText.Sanitize(text));
         }
     }
 

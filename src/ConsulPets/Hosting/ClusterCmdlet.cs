@@ -17,6 +17,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     private readonly Dictionary<string, (PetSetObservation? Set, long Timestamp)> diagnoses = [];
     private Func<ConsulPetsException, Task<ConsulPetsException>>? explainError;
     private string[] commandLineParameters = [];
+    private TargetResolver? connectedResolver;
 
     /// <summary>Creates the cmdlet.</summary>
     protected ClusterCmdlet() => Resolver = new TargetResolver(this);
@@ -76,7 +77,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     /// <summary>The object that chooses the location and the token of the command.</summary>
     private protected TargetResolver Resolver { get; }
 
-    private protected override CommandScope Location => Resolver.Location;
+    private protected override CommandScope Location => (connectedResolver ?? Resolver).Location;
 
     /// <summary>
     /// Refuses an empty location, for example from an undefined variable. Objects from the pipeline can have none, and
@@ -129,12 +130,30 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
     private protected bool WasSpecified(string parameter) => commandLineParameters.Contains(parameter);
 
-    /// <summary>Connects to the cluster, and sends the messages of the connection to the command's streams.</summary>
-    private protected async Task<ClusterConnection> OpenAsync()
+    /// <summary>
+    /// Refuses -Name together with -PetSet. These are two parameters where an alias would bind another property of the
+    /// input, such as the name of a file.
+    /// </summary>
+    private protected void RequireNameOrPetSet()
     {
+        if (IsBound("Name") && WasSpecified("PetSet"))
+        {
+            throw ErrorRecords.InvalidArgument(
+                "The pet set is specified twice, with -Name and with -PetSet.",
+                "Omit one of the two parameters.",
+                MyInvocation.MyCommand.Name
+            );
+        }
+    }
+
+    /// <summary>Connects to the cluster, and sends the messages of the connection to the command's streams.</summary>
+    /// <param name="resolver">The resolver for the location of an input object. Null for the parameters.</param>
+    private protected async Task<ClusterConnection> OpenAsync(TargetResolver? resolver = null)
+    {
+        connectedResolver = resolver ?? Resolver;
         planNotes.Clear();
         await WarnAboutColumnsAsync();
-        ClusterConnection cluster = await Resolver.ConnectAsync();
+        ClusterConnection cluster = await connectedResolver.ConnectAsync();
         cluster = cluster with
         {
             // The host of a test can supply a clock.

@@ -18,41 +18,56 @@ public abstract class DataCmdlet : ClusterCmdlet
     [ValidateNotNullOrEmpty]
     public string? Address { get; set; }
 
+    /// <summary>The location in the parameters, from the command line or from the current input object.</summary>
+    private protected DataLocation BoundLocation =>
+        new()
+        {
+            Address = Address,
+            KubeConfig = KubeConfig,
+            Context = Context,
+            Namespace = Namespace,
+        };
+
     /// <summary>Connects to the address or the pet set, and warns if its data can be outdated.</summary>
-    /// <param name="chooseServer">A method of <see cref="ReadOrder"/>.</param>
+    /// <inheritdoc cref="OpenSourceAsync"/>
     private protected async Task<DataSource> OpenForReadingAsync(
+        DataLocation location,
         PetSetReference? petSet,
         Func<PetSetObservation, ObservedPod> chooseServer
     )
     {
-        DataSource source = await OpenSourceAsync(Address, petSet, chooseServer);
-        await WarnIfOutdatedAsync(source);
+        DataSource source = await OpenSourceAsync(location, petSet, chooseServer);
+        if (ListCaveats.FindOutdated(source) is { } warning)
+        {
+            await WarnAsync(warning);
+        }
+
         return source;
     }
 
-    private protected Task WarnIfOutdatedAsync(DataSource source) =>
-        ListCaveats.FindOutdated(source) is { } warning ? WarnAsync(warning) : Task.CompletedTask;
-
     /// <summary>Connects to an address, else to a pet set, else to the address in the environment.</summary>
+    /// <param name="petSet">The pet set that replaces the one in the location, or null.</param>
+    /// <param name="chooseServer">A method of <see cref="ReadOrder"/>.</param>
     private protected async Task<DataSource> OpenSourceAsync(
-        string? address,
+        DataLocation location,
         PetSetReference? petSet,
         Func<PetSetObservation, ObservedPod> chooseServer
     )
     {
-        if (address is not null)
+        if (location.Address is { } address)
         {
             return await OpenAddressAsync(address);
         }
 
+        TargetResolver resolver = Resolver.At(location);
+        petSet ??= location.PetSet is { } name ? new PetSetReference(name) : null;
         try
         {
-            return await OpenPetSetAsync(petSet, chooseServer);
+            return await OpenPetSetAsync(resolver, petSet, chooseServer);
         }
-        // The pet set comes first, because released scripts read it while the variable is set.
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubeConfigNotFound or ErrorId.PetSetNotFound
-                && Resolver.FindDefaultAddress(petSet) is { } defaultAddress
+                && resolver.FindDefaultAddress(petSet) is { } defaultAddress
             )
         {
             return await OpenAddressAsync(defaultAddress);
@@ -75,15 +90,16 @@ public abstract class DataCmdlet : ClusterCmdlet
     }
 
     private async Task<DataSource> OpenPetSetAsync(
+        TargetResolver resolver,
         PetSetReference? petSet,
         Func<PetSetObservation, ObservedPod> chooseServer
     )
     {
-        ClusterConnection cluster = await OpenAsync();
+        ClusterConnection cluster = await OpenAsync(resolver);
         PetSetObservation set;
-        using (new ReadAhead(Resolver.GetCommandCache(cluster, petSet).Reads, StopToken))
+        using (new ReadAhead(resolver.GetCommandCache(cluster, petSet).Reads, StopToken))
         {
-            ObservedWorkload workload = await Resolver.FindOnePetSetAsync(cluster, petSet);
+            ObservedWorkload workload = await resolver.FindOnePetSetAsync(cluster, petSet);
             set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
         }
 

@@ -4,11 +4,6 @@ namespace ConsulPets.Hosting;
 public abstract class PetSetCmdlet : ClusterCmdlet
 {
     /// <summary>
-    /// Whether to say that there are no pet sets also in a log, because a reader would take no output as a good result.
-    /// </summary>
-    private protected virtual bool ShouldLogEmptyResult => false;
-
-    /// <summary>
     /// Runs code for each pet set that matches, or for all in the namespace. An error in one does not stop the others.
     /// </summary>
     private protected async Task ForEachPetSetAsync(
@@ -18,15 +13,15 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         Resolver.CheckInput(reference);
-        reference = Resolver.DefaultToSession(reference);
         IReadOnlyList<ObservedWorkload> sets = await Resolver.FindPetSetsAsync(cluster, reference);
         if (reference is null && sets.Count == 0)
         {
-            await NotifyEmptyAsync(cluster, Resolver.ResolveNamespace(cluster, null));
+            await NotifyEmptyAsync(cluster, null);
         }
 
         foreach (ObservedWorkload set in sets)
         {
+            Resolver.SuggestCommandsFor(cluster, set.Namespace);
             await ReportErrorsAsync(() => work(set));
         }
     }
@@ -41,17 +36,19 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         Resolver.CheckInput(reference);
-        using var readAhead = new ReadAhead(Resolver.GetCommandCache(cluster, reference).Reads, StopToken);
+        using ReadAhead? readAhead = Resolver.SearchesAllNamespaces
+            ? null
+            : new ReadAhead(Resolver.GetCommandCache(cluster, reference).Reads, StopToken);
         await ForEachPetSetAsync(cluster, reference, work);
     }
 
     /// <summary>Tells the user that there are no pet sets, and whether other namespaces have some.</summary>
+    /// <param name="namespaceName">Null for all namespaces.</param>
     private protected async Task NotifyEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
-        if (!IsCaptured || ShouldLogEmptyResult)
+        if (!IsCaptured)
         {
-            string message = await DescribeEmptyAsync(cluster, namespaceName);
-            await InformAsync(message, isLogged: ProgressLog.UsesStandardError);
+            await NotifyAsync(await DescribeEmptyAsync(cluster, namespaceName));
         }
     }
 

@@ -6,7 +6,7 @@ namespace ConsulPets.Hosting;
 /// <summary>Writes the lines that replace the progress bar if there is no terminal.</summary>
 internal static class ProgressLog
 {
-    public static bool UsesStandardError => string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD"));
+    private static bool UsesStandardError => string.IsNullOrEmpty(Environment.GetEnvironmentVariable("TF_BUILD"));
 
     public static void Write(PSCmdlet cmdlet, string text)
     {

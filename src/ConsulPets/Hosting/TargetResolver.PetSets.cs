@@ -84,29 +84,10 @@ internal sealed partial class TargetResolver
             return await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, cmdlet.StopToken);
         }
 
-        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
-            namespaceName,
-            null,
-            cmdlet.StopToken
-        );
+        IReadOnlyList<ObservedWorkload> workloads = await RequirePetSetsAsync(cluster, namespaceName);
         if (workloads.Count == 1)
         {
             return workloads[0];
-        }
-
-        if (workloads.Count == 0)
-        {
-            bool hasAddress = cmdlet.GetType().GetProperty(nameof(AgentCmdlet.Address)) is not null;
-            string hint = hasAddress ? "For servers outside Kubernetes, specify -Address. " : string.Empty;
-            var explainer = new MissingSetExplainer(cluster, namespaceName);
-            throw await explainer.FindNamespaceErrorAsync(namespaceName, cmdlet.StopToken)
-                ?? await explainer.FindDeploymentErrorAsync(null, cmdlet.StopToken)
-                ?? new ConsulPetsException(
-                    ErrorId.PetSetNotFound,
-                    $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
-                    Advice.Run($"{hint}To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
-                    namespaceName
-                );
         }
 
         string names = string.Join(", ", workloads.Select(static set => set.Name));
@@ -118,24 +99,77 @@ internal sealed partial class TargetResolver
         );
     }
 
-    /// <summary>Returns the pet sets that match a name with or without wildcards, else all in the namespace.</summary>
+    /// <summary>
+    /// Returns the pet sets that match a name with or without wildcards, else all in the namespace. Without
+    /// -AllNamespaces, a namespace without pet sets is an error.
+    /// </summary>
     public async Task<IReadOnlyList<ObservedWorkload>> FindPetSetsAsync(
         ClusterConnection cluster,
         PetSetReference? reference
     )
     {
+        if (SearchesAllNamespaces && reference?.Namespace is null)
+        {
+            return await FindInAllNamespacesAsync(cluster, reference?.Name);
+        }
+
+        reference = DefaultToSession(reference);
         string namespaceName = ResolveNamespace(cluster, reference);
         if (reference is not null && !WildcardPattern.ContainsWildcardCharacters(reference.Name))
         {
             return [await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, cmdlet.StopToken)];
         }
 
+        IReadOnlyList<ObservedWorkload> workloads = await RequirePetSetsAsync(cluster, namespaceName);
+        var names = new NamePatterns(reference is null ? null : [reference.Name]);
+        return [.. workloads.Where(workload => names.IsMatch(workload.Name))];
+    }
+
+    private async Task<IReadOnlyList<ObservedWorkload>> FindInAllNamespacesAsync(
+        ClusterConnection cluster,
+        string? name
+    )
+    {
+        var names = new NamePatterns(name is null ? null : [name]);
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            null,
+            null,
+            cmdlet.StopToken
+        );
+        string[] setNames = [.. workloads.Select(static set => set.Name)];
+        if (names.FindMissing(setNames).FirstOrDefault() is { } missingName)
+        {
+            throw await cluster.Observer.ExplainMissingSetAsync(null, missingName, cmdlet.StopToken);
+        }
+
+        return [.. workloads.Where(set => names.IsMatch(set.Name))];
+    }
+
+    private async Task<IReadOnlyList<ObservedWorkload>> RequirePetSetsAsync(
+        ClusterConnection cluster,
+        string namespaceName
+    )
+    {
         IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
             namespaceName,
             null,
             cmdlet.StopToken
         );
-        var names = new NamePatterns(reference is null ? null : [reference.Name]);
-        return [.. workloads.Where(workload => names.IsMatch(workload.Name))];
+        if (workloads.Count > 0)
+        {
+            return workloads;
+        }
+
+        bool hasAddress = cmdlet.GetType().GetProperty(nameof(AgentCmdlet.Address)) is not null;
+        string hint = hasAddress ? "For servers outside Kubernetes, specify -Address. " : string.Empty;
+        var explainer = new MissingSetExplainer(cluster, namespaceName);
+        throw await explainer.FindNamespaceErrorAsync(namespaceName, cmdlet.StopToken)
+            ?? await explainer.FindDeploymentErrorAsync(null, cmdlet.StopToken)
+            ?? new ConsulPetsException(
+                ErrorId.PetSetNotFound,
+                $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
+                Advice.Run($"{hint}To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
+                namespaceName
+            );
     }
 }

@@ -46,6 +46,17 @@ internal sealed partial class TargetResolver(AsyncCmdlet cmdlet)
         KubeConfig = commandLineLocation.KubeConfig ?? item.KubeConfig;
     }
 
+    /// <summary>Returns a resolver for another location, with the same session and token.</summary>
+    public TargetResolver At(DataLocation location)
+    {
+        var resolver = (TargetResolver)MemberwiseClone();
+        resolver.scope = null;
+        resolver.Namespace = location.Namespace;
+        resolver.Context = location.Context;
+        resolver.KubeConfig = location.KubeConfig;
+        return resolver;
+    }
+
     /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>
     public void UseClusterOfRow(PetSetReference? row)
     {
@@ -119,13 +130,17 @@ internal sealed partial class TargetResolver(AsyncCmdlet cmdlet)
         string? namespaceName = isRow ? commandLineLocation.Namespace : null;
         namespaceName ??= reference?.Namespace ?? Namespace;
         namespaceName ??= FindCurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
-        scope = cluster.Api.Connection.GetCommandScope(namespaceName);
+        SuggestCommandsFor(cluster, namespaceName);
 
         // The next command in the pipeline must know how the namespace was chosen, even if this command sends nothing
         // to Consul.
         _ = IsDiscoveredNamespace(cluster.Api.Connection, namespaceName);
         return namespaceName;
     }
+
+    /// <summary>Sets the namespace that suggested commands name.</summary>
+    public void SuggestCommandsFor(ClusterConnection cluster, string namespaceName) =>
+        scope = cluster.Api.Connection.GetCommandScope(namespaceName);
 
     // PowerShell binds -Context and -KubeConfig from objects in the pipeline. An object that is passed as an argument
     // must reach its own cluster too.

@@ -35,9 +35,13 @@ public sealed class DaemonSetScenario
         Assert.Equal("1", shell.One("Get-ConsulPetSet cattle @kube").Text("Stale"));
 
         string[] alive = Members(shell, "-Status Alive");
-        shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet -WhatIf");
-        Assert.Contains(lost.Text("Name"), Members(shell));
-        shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet");
+        shell.Ok("Remove-StalePet cattle @kube -IntervalSeconds 2 -WhatIf");
+        ShellResult living = shell.Run(
+            "Get-ConsulMember cattle @kube -Status Alive | Remove-StalePet -IntervalSeconds 2"
+        );
+        Assert.Equal(("MemberNotStale", 3), (living.ErrorId, living.Errors.Count));
+        Assert.Equal(4, Members(shell).Length);
+        shell.Ok("Get-ConsulMember @kube -Status Failed, Left | Remove-StalePet -IntervalSeconds 2");
         Assert.Equal(alive, Members(shell));
         Assert.Equal(alive, Members(shell, "-Status Alive"));
         Assert.Equal(

@@ -67,7 +67,7 @@ public sealed partial class MeshSet : IDisposable
 
     /// <summary>Finds and removes, and returns what was removed.</summary>
     public ShellResult Clean(string parameters, string? token = null) =>
-        Run($"Find-StalePet consul @kube @acl -IntervalSeconds 2 {parameters} | Remove-StalePet @acl -PassThru", token);
+        Run($"Remove-StalePet consul @kube @acl -IntervalSeconds 2 {parameters} -PassThru", token);
 
     public ShellResult Run(string script, string? token, params (string Name, object? Value)[] variables)
     {

@@ -51,7 +51,7 @@ public class MemberChecksTests
             "Members",
             CheckResult.Failed,
             "Failed in gossip: consul-7. Without a Pod: consul-7.",
-            "Find-StalePet consul | Remove-StalePet"
+            "Remove-StalePet consul"
         ),
         ["failed member of another set"] = (
             static a =>
@@ -73,14 +73,14 @@ public class MemberChecksTests
             "Members",
             CheckResult.Warning,
             "still listed: consul-7",
-            "Find-StalePet consul | Remove-StalePet"
+            "Remove-StalePet consul"
         ),
         ["stale Raft peer"] = (
             static a => a.WithObservation(static observation => observation.Plus(Given.Peer("(unknown)", id: "ghost"))),
             "RaftPeers",
             CheckResult.Failed,
             "Raft peers without a server: ghost. Voters among them still count toward quorum.",
-            "Find-StalePet consul | Remove-StalePet"
+            "Remove-StalePet consul"
         ),
         ["stale Raft peer with a failed member"] = (
             static a =>

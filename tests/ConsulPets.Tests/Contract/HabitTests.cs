@@ -28,11 +28,7 @@ public sealed class HabitTests : FakeShellTest
                 [
                     .. cmdlet.Parameters.Values.SelectMany(static item => item.Aliases.Append(item.Name)),
                 ];
-                Assert.True(
-                    names.Contains("PetSet")
-                        || cmdlet.Name is "Get-ConsulSnapshotKey" or "Remove-StalePet" or "New-ConsulPetSet",
-                    cmdlet.Name
-                );
+                Assert.True(names.Contains("PetSet") || cmdlet.Name == "Get-ConsulSnapshotKey", cmdlet.Name);
             }
         );
 
@@ -43,17 +39,47 @@ public sealed class HabitTests : FakeShellTest
             Shell.Run("[pscustomobject]@{ PetSet = 'shop'; Secure = 'true' } | New-ConsulPetSet @kube -WhatIf").Errors
         );
 
-    // Scripts rely on this abbreviation, and another meaning would send them to another pet set.
+    [Fact]
+    public void Name_is_never_short_for_Namespace() =>
+        Assert.All(
+            ExportedCommands.Cmdlets.Where(static cmdlet => cmdlet.Parameters.ContainsKey("Namespace")),
+            static cmdlet => Assert.NotEqual("Namespace", cmdlet.ResolveParameter("Name").Name)
+        );
+
     [Theory]
     [InlineData("Get-ConsulAutopilot")]
     [InlineData("Get-ConsulRaftPeer")]
+    [InlineData("Get-ConsulDatacenter")]
+    [InlineData("Invoke-ConsulApi status/leader")]
     [InlineData("Set-ConsulAutopilot -MinQuorum 3 -WhatIf")]
-    public void Name_is_short_for_Namespace_in_a_command_without_that_parameter(string command)
+    [InlineData("Remove-StalePet -WhatIf")]
+    [InlineData("Test-ConsulSnapshot $file")]
+    [InlineData("Restore-ConsulSnapshot $file -WhatIf")]
+    [InlineData("[pscustomobject]@{ Path = $file; PetSet = 'consul' } | Restore-ConsulSnapshot -WhatIf")]
+    public void Name_selects_the_pet_set(string command)
     {
-        Shell.Run($"{command} @kube -Name prod");
+        string file = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-2.1", "snapshot.snap");
 
-        Assert.Contains(Server.Requests, static request => request.Path.Contains("/prod/", StringComparison.Ordinal));
+        ShellResult result = Shell.Run($"{command} @kube -Name prod", ("file", file));
+
+        Assert.Equal("PetSetNotFound", result.ErrorId);
+        Assert.Matches("'default'.*'prod'|'prod'.*'default'", $"{result.Errors[0]}");
     }
+
+    [Fact]
+    public void New_set_takes_its_name_from_PetSet() =>
+        Assert.Contains(
+            "What if: default/shop",
+            Shell.Show("New-ConsulPetSet -PetSet shop @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData("New-ConsulPetSet -WhatIf")]
+    [InlineData("Test-ConsulSnapshot a.snap")]
+    [InlineData("Restore-ConsulSnapshot a.snap -WhatIf")]
+    public void Name_and_PetSet_together_are_refused(string command) =>
+        Assert.Equal("InvalidArgument", Shell.Run($"{command} @kube -Name shop -PetSet consul").ErrorId);
 
     [Fact]
     public void No_CSV_cell_is_the_name_of_a_type()

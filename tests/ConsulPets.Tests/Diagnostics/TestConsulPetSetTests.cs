@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using System.Management.Automation.Language;
+using ConsulPets.Fakes;
 using ConsulPets.Tests.Contract;
 
 namespace ConsulPets.Tests.Diagnostics;
@@ -7,6 +8,22 @@ namespace ConsulPets.Tests.Diagnostics;
 /// <summary>Test-ConsulPetSet.</summary>
 public sealed class TestConsulPetSetTests : FakeShellTest
 {
+    [Theory]
+    [InlineData("", "shop/other")]
+    [InlineData("other", "shop/other")]
+    [InlineData("none*", "")]
+    public void AllNamespaces_checks_the_sets_of_other_namespaces(string name, string expected)
+    {
+        _ = new FakePetSet(Server, 3, "other", "shop");
+
+        ShellResult result = Shell.Ok(
+            $"Test-ConsulPetSet {name} @kube -AllNamespaces | Where-Object Name -eq Leader | "
+                + "ForEach-Object { $_.Namespace + '/' + $_.PetSet }"
+        );
+
+        Assert.Equal(expected, string.Join(' ', result.Output));
+    }
+
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();

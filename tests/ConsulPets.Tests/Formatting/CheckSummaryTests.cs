@@ -5,12 +5,12 @@ public sealed class CheckSummaryTests : FakeShellTest
 {
     private const string Test = "Test-ConsulPetSet consul @kube";
 
+    // Shell.Show adds Out-Default to the pipeline, whereas a prompt adds it around the whole line.
+    private const string TypedTest = $"& {{ {Test} }}";
+
     [Fact]
-    public void Screen_ends_with_the_verdict()
-    {
-        string[] lines = Shell.Show(Test).TrimEnd().Split('\n');
-        Assert.EndsWith(lines[0], string.Join(' ', lines[1..]), StringComparison.Ordinal);
-    }
+    public void Screen_ends_with_the_verdict() =>
+        Assert.Matches(@"\ndefault/consul passes(.+\n)+\s*\z", Shell.Show(TypedTest));
 
     [Fact]
     public void Fixes_of_three_findings_stay_visible()
@@ -20,7 +20,10 @@ public sealed class CheckSummaryTests : FakeShellTest
         Set.Consul.SetMinQuorum(1);
 
         // The prompt takes the last line.
-        IEnumerable<char[]> rows = Shell.Show(Test).Split('\n').SelectMany(static line => line.PadRight(1).Chunk(100));
+        IEnumerable<char[]> rows = Shell
+            .Show(TypedTest)
+            .Split('\n')
+            .SelectMany(static line => line.PadRight(1).Chunk(100));
         string screen = string.Concat(rows.TakeLast(29).Select(static row => new string(row)));
 
         ShellResult fixes = Shell.Ok($"({Test})[0..2].Fix");
@@ -28,21 +31,18 @@ public sealed class CheckSummaryTests : FakeShellTest
     }
 
     [Theory]
+    [InlineData("", 1)]
     [InlineData("6>$null", 0)]
     [InlineData("-InformationAction Ignore", 0)]
     [InlineData("6>&1", 1)]
     [InlineData("| ForEach-Object Name", 1)]
     [InlineData(">$null", 1)]
-    public void Verdict_is_not_repeated_if_a_script_takes_it_or_the_results(string suffix, int count) =>
+    public void Verdict_appears_once_unless_a_script_silences_it(string suffix, int count) =>
         Assert.Equal(
             count,
             Shell
-                .Show($"{Test} {suffix}")
+                .Show($"& {{ {Test} {suffix} }}")
                 .Split('\n')
                 .Count(static line => line.StartsWith("default/consul ", StringComparison.Ordinal))
         );
-
-    [Fact]
-    public void Information_stream_has_only_the_verdict() =>
-        Assert.Single(Shell.Ok($"& {{ {Test} -InformationVariable records | Out-Host; $records }}").Output);
 }

@@ -25,7 +25,7 @@ public sealed class ShortAnswerTests : FakeShellTest
         Set.Consul.Members[1] = Set.Consul.Members[1] with { Status = 4 };
         Assert.Matches(
             @"^default/consul does not pass .*Members.*: \d+ failed",
-            Texts("Test-ConsulPetSet @kube 6>&1")[0]
+            Texts("Test-ConsulPetSet @kube 6>&1 | ForEach-Object { $_ }")[0]
         );
     }
 

@@ -51,7 +51,7 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         // This set replaces the one in the default namespace.
         _ = new FakePetSet(Server, 1, "other", "team");
         Assert.Equal(["team"], Texts("(Get-ConsulPet -AllNamespaces @kube).Namespace"));
-        Assert.Empty(Texts("Get-ConsulPet @kube; Get-ConsulPet -A -PetSet none* @kube"));
+        Assert.Empty(Texts("Get-ConsulPet -A -PetSet none* @kube"));
         Assert.Equal(["other-0"], Texts("Get-ConsulPet -A -PetSet other @kube"));
         Assert.Equal("PetNotFound", Shell.Run("Get-ConsulPet none -A @kube").ErrorId);
         Assert.Equal("PetSetNotFound", Shell.Run("Get-ConsulPet -PetSet none -A @kube").ErrorId);

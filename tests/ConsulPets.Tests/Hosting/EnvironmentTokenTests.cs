@@ -135,6 +135,8 @@ public sealed class EnvironmentTokenTests : FakeShellTest
     [Theory]
     [InlineData("Get-ConsulPetSet other -A @kube | Assert-ConsulPetSet 6>&1", true)]
     [InlineData("(Get-ConsulPetSet other -A @kube | Test-ConsulPetSet).Detail", true)]
+    [InlineData("(Test-ConsulPetSet other -A @kube).Detail", true)]
+    [InlineData("Test-ConsulPetSet other -A @kube | Assert-ConsulPetSet 6>&1", true)]
     [InlineData("Get-ConsulPetSet other -A @kube | Restart-ConsulPetSet -WhatIf", true)]
     [InlineData("Restart-ConsulPetSet other -Namespace team @kube -WhatIf", false)]
     public void Denied_request_says_that_the_token_was_withheld(string command, bool isWithheld)

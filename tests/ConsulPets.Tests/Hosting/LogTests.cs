@@ -52,24 +52,22 @@ public sealed class LogTests : FakeShellTest
             $read = {
                 Import-Module $env:MODULE
                 Test-ConsulPetSet consul
-                Test-ConsulPetSet -Namespace empty
+                Test-ConsulPetSet -Namespace empty -ErrorAction Ignore
                 Get-ConsulPetSet -Namespace empty
                 Test-ConsulService web -ErrorAction Ignore
                 Find-StalePet consul -Kind Volume -ProgressAction Ignore
             }
             $env:KUBECONFIG, $env:MODULE = $kube.KubeConfig, $manifest
-            $InformationPreference = 'Continue'
             @(
-                & $read 6>&1
+                & $read
                 "$read" | ForEach-Object -Parallel { Invoke-Expression $_ }
                 Start-Job $read | Receive-Job -Wait
                 $env:TF_BUILD = 'True'
                 & $read
             ) | Where-Object { $_.Name -eq 'Leader' -or -not $_.Name } | ForEach-Object Result | ConvertTo-Json -Compress
             """;
-        (string output, string errors) = await RunAsync($"$manifest = '{Repository.Manifest}'; {Script}");
+        (string output, _) = await RunAsync($"$manifest = '{Repository.Manifest}'; {Script}");
         Assert.Equal("""["Passed","Passed","Passed","Passed"]""", output.Trim());
-        Assert.Contains("Namespace 'empty' does not exist", errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,37 +92,24 @@ public sealed class LogTests : FakeShellTest
             (Test-ConsulPetSet @kube 6>&1)[0].MessageData
             Test-ConsulPetSet `
                 @kube *>&1 | Select-Object -First 1 -ExpandProperty MessageData
-            (Find-StalePet consul @kube -Kind Volume 6>&1).MessageData.Message
+            (Find-StalePet consul @kube -Kind Volume 6>&1).MessageData
             """;
         (string output, _) = await RunAsync(Script);
         Assert.Matches(@"^(default/consul .* passed.*\n){4}Searched .*\n$", output);
     }
 
-    [Fact]
-    public async Task Preference_shows_the_verdict_above_a_table_but_not_above_JSON()
+    [Theory]
+    [InlineData("", 0, 1)]
+    [InlineData("-InformationAction Continue", 1, 0)]
+    [InlineData("-InformationAction Ignore", 0, 0)]
+    public async Task Result_of_a_search_appears_once_unless_the_script_silences_it(
+        string option,
+        int inOutput,
+        int inLog
+    )
     {
-        const string Script = """
-            $InformationPreference = 'Continue'
-            Test-ConsulPetSet @kube | Where-Object Name -eq Leader | ForEach-Object Result | ConvertTo-Json
-            Test-ConsulPetSet @kube
-            """;
-        (string output, string errors) = await RunAsync(Script);
-        Assert.Matches(@"^""Passed""\s+default/consul .* passed", output);
-        Assert.Matches(@"^default/consul .* passed.*\n$", errors);
-    }
-
-    [Fact]
-    public async Task Script_can_silence_the_summary()
-    {
-        const string Script = """
-            Find-StalePet consul @kube -Kind Volume 6>$null
-            & { Find-StalePet consul @kube -Kind Volume } 6>$null
-            Find-StalePet consul @kube -Kind Volume -InformationAction Ignore
-            $InformationPreference = 'Ignore'
-            Find-StalePet consul @kube -Kind Volume
-            """;
-        (string output, string errors) = await RunAsync(Script);
-        Assert.DoesNotContain("Searched", output + errors, StringComparison.Ordinal);
+        (string output, string errors) = await RunAsync($"Find-StalePet consul @kube -Kind Volume {option}");
+        Assert.Equal((inOutput, inLog), (output.AsSpan().Count("Searched"), errors.AsSpan().Count("Searched")));
     }
 
     [Fact]

@@ -111,7 +111,7 @@ public sealed class MessageTests : FakeShellTest
         Assert.Equal(3, Shell.Ok(action.Split("run: ")[1]).Output.Count);
 
         string other = Assert
-            .Single(Shell.Run("Get-ConsulPet web-0 @kube -Namespace other").Errors)
+            .Single(Shell.Run("Restart-ConsulPet web-0 @kube -Namespace other").Errors)
             .ErrorDetails.RecommendedAction;
         Assert.EndsWith(
             $"run: Get-ConsulPet -Namespace other -KubeConfig {Server.KubeConfig}",
@@ -132,18 +132,11 @@ public sealed class MessageTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("Get-ConsulPetSet", "other", "1 pet set in other namespaces")]
-    [InlineData("Get-ConsulPet", "other", "1 pet set in other namespaces")]
-    [InlineData("Get-ConsulMember", "other", "1 pet set in other namespaces")]
-    [InlineData("Test-ConsulPetSet", "other", "1 pet set in other namespaces")]
-    [InlineData("Get-ConsulPetSet", "default", "")]
-    public void Empty_namespace_is_reported_with_the_number_of_other_sets(
-        string command,
-        string namespaceName,
-        string expected
-    )
+    [InlineData("other", "1 pet set in other namespaces")]
+    [InlineData("default", "")]
+    public void Empty_namespace_is_reported_with_the_number_of_other_sets(string namespaceName, string expected)
     {
-        Shell.Ok($"{command} -Namespace {namespaceName} @kube");
+        Shell.Ok($"Get-ConsulPetSet -Namespace {namespaceName} @kube");
         Assert.Contains(expected, Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal(expected.Length > 0, Shell.Host.Screen.Length > 0);
     }

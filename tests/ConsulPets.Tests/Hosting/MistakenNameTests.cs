@@ -61,7 +61,7 @@ public sealed class MistakenNameTests : FakeShellTest
     [InlineData("Remove-ConsulPetSet consul-0", "PetSetNotFound", "is a server of the pet set 'consul'")]
     [InlineData("Move-ConsulLeader consul-1", "PetSetNotFound", "run: Move-ConsulLeader consul -To consul-1 ")]
     [InlineData("Restart-ConsulPet consul", "PetNotFound", "Restart-ConsulPetSet")]
-    [InlineData("Get-ConsulMember consul", "MemberNotFound", "Get-ConsulMember -PetSet consul")]
+    [InlineData("Get-ConsulMember cosnul", "MemberNotFound", "run: Get-ConsulMember")]
     [InlineData("Save-ConsulDiagnostic ./x.zip", "PetSetNotFound", "is a path.*-Path")]
     [InlineData("Compare-ConsulPetSet consul.yaml", "PetSetNotFound", "is a path.*-Manifest")]
     [InlineData("Test-ConsulPetSet ./x.snap", "PetSetNotFound", "is a path.*Test-ConsulSnapshot")]

@@ -127,15 +127,15 @@ public sealed class KeyEditCommandTests : FakeShellTest
     }
 
     [Fact]
-    public void Piped_text_is_a_key_unless_it_is_a_pet_set()
+    public void Piped_text_is_always_a_key()
     {
         Shell.Ok("'k/plain', 'color', 'consul' | Set-ConsulKey -Value 1 @kube");
 
         Assert.Equal(["k/plain", "color"], Read("'k/plain', '/color' | Get-ConsulKey"));
-        Assert.Equal(["consul"], Read("'consul' | Get-ConsulKey -PetSet consul"));
-        Assert.Equal(["color"], Read("'default/consul' | Get-ConsulKey color"));
+        Assert.Equal(["consul"], Read("'consul' | Get-ConsulKey"));
+        Assert.Equal(["consul"], Read("'consul' | Get-ConsulKey -PetSet { $_ }"));
         Assert.Equal(["color"], Read("Get-ConsulKey color @kube | Get-ConsulKey"));
-        Assert.Equal("PetSetNotFound", Shell.Run("'other' | Get-ConsulKey @kube").ErrorId);
+        Assert.Equal("KeyNotFound", Shell.Run("'default/consul' | Get-ConsulKey @kube").ErrorId);
 
         IEnumerable<string> Read(string command) => Shell.Ok($"{command} @kube").Output.Select(static key => $"{key}");
     }
@@ -155,24 +155,44 @@ public sealed class KeyEditCommandTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("'consul' | Get-ConsulKey", "Remove-ConsulKey -Confirm:$false")]
-    [InlineData("'consul' | Get-ConsulKey", "Set-ConsulKey -Value 2")]
-    [InlineData("'b' | Get-ConsulKey -PetSet { 'consul' }", "Remove-ConsulKey -Confirm:$false")]
-    [InlineData("& $csv 'Key,Name', 'b,consul' | Get-ConsulKey", "Remove-ConsulKey -Confirm:$false")]
-    public void Input_that_could_name_one_key_does_not_change_all_keys(string selection, string command)
+    [InlineData("'consul' | Get-ConsulKey *")]
+    [InlineData("& $csv 'Key,Name', 'b,consul' | Get-ConsulKey")]
+    public void Input_that_names_one_key_does_not_select_all_keys(string command) =>
+        Assert.Equal("InvalidArgument", Shell.Run($"{command} @kube").ErrorId);
+
+    [Theory]
+    [InlineData("Get-ConsulPetSet @kube | Get-ConsulKey")]
+    [InlineData("& $csv 'Name', 'consul' | Get-ConsulKey @kube")]
+    [InlineData("'default' | Get-ConsulKey a -PetSet { \"$_/consul\" } @kube")]
+    public void Input_can_select_the_pet_set(string command)
     {
         Shell.Ok("Set-ConsulKey a 1 @kube");
 
-        Assert.Equal("InvalidArgument", Shell.Run($"{selection} @kube | {command}").ErrorId);
+        Assert.Equal("a", $"{Assert.Single(Shell.Ok(command).Output)}");
     }
 
     [Fact]
-    public void Piped_text_is_not_a_key_if_a_script_block_uses_it()
+    public void Name_selects_the_key()
     {
-        Shell.Ok("Set-ConsulKey a 1 @kube");
+        Shell.Ok("Set-ConsulKey -Name a -Value 1 @kube; Set-ConsulKey -Name b -Value 1 @kube");
 
-        Assert.Single(Shell.Ok("'default' | Get-ConsulKey -PetSet { \"$_/consul\" } @kube").Output);
-        Assert.Single(Shell.Ok("'default' | Get-ConsulKey a -PetSet { \"$_/consul\" } @kube").Output);
+        Shell.Ok("Remove-ConsulKey -Name a @kube -Confirm:$false");
+
+        Assert.Equal(["b"], store.Keys);
+    }
+
+    [Fact]
+    public void Error_of_a_piped_key_suggests_a_command_for_its_namespace()
+    {
+        _ = new FakePetSet(Server, namespaceName: "shop");
+
+        ShellResult result = Shell.Run("& $csv 'Key,Namespace', 'a,shop' | Get-ConsulKey @kube");
+
+        Assert.Contains(
+            "-Namespace shop",
+            result.Errors.Single().ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -243,7 +263,7 @@ public sealed class KeyEditCommandTests : FakeShellTest
     }
 
     [Fact]
-    public void Row_can_still_supply_only_the_location()
+    public void Row_can_supply_only_the_location()
     {
         Shell.Ok("Set-ConsulKey a 1 @kube");
 

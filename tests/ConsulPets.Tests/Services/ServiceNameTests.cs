@@ -23,17 +23,17 @@ public sealed class ServiceNameTests : FakeShellTest
     [InlineData("'consul', 'w*' | Get-ConsulService -PetSet consul", "consul web")]
     [InlineData("Get-ConsulService 'svc`[1`]' @kube | Get-ConsulService -Instance", "svc[1]")]
     [InlineData("Get-ConsulService web -Instance @kube | Get-ConsulService", "web")]
-    [InlineData("'default/consul' | Get-ConsulService web", "web")]
-    [InlineData("'default' | Get-ConsulService -PetSet { \"$_/consul\" }", "a/b consul svc1 svc[ svc[1] web")]
-    [InlineData("'consul' | Get-ConsulService", "a/b consul svc1 svc[ svc[1] web")]
+    [InlineData("'default' | Get-ConsulService web -PetSet { \"$_/consul\" }", "web")]
+    [InlineData("'consul' | Get-ConsulService", "consul")]
+    [InlineData("Get-ConsulPetSet @kube | Get-ConsulService", "a/b consul svc1 svc[ svc[1] web")]
     public void Name_selects_its_services(string command, string expected) =>
         Assert.Equal(expected, $"{Shell.Ok($"({command} @kube).Name -join ' '")[0]}");
 
     [Theory]
     [InlineData("Get-ConsulService x/y", "ServiceNotFound")]
     [InlineData("'none' | Get-ConsulService -PetSet consul", "ServiceNotFound")]
-    [InlineData("'none' | Get-ConsulService", "PetSetNotFound")]
-    [InlineData("'web' | Get-ConsulService web", "PetSetNotFound")]
+    [InlineData("'none' | Get-ConsulService", "ServiceNotFound")]
+    [InlineData("'consul' | Get-ConsulService web", "InvalidArgument")]
     public void Unknown_name_is_an_error(string command, string errorId) =>
         Assert.Equal(errorId, Shell.Run($"{command} @kube").ErrorId);
 
@@ -61,27 +61,6 @@ public sealed class ServiceNameTests : FakeShellTest
         Assert.Equal(other.Server.KubeConfig, $"{result.Output.Single()}");
     }
 
-    [Fact]
-    public void Missing_pet_set_is_not_taken_for_the_service_that_each_catalog_has()
-    {
-        Set.Cluster.Remove("default", "statefulsets", "consul");
-
-        ShellResult result = Shell.Run("'consul' | Get-ConsulService @kube");
-
-        Assert.Equal("PetSetNotFound", result.ErrorId);
-        Assert.DoesNotContain("service", $"{result.Errors[0]}", StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Piped_name_with_a_slash_needs_no_permission_in_another_namespace()
-    {
-        Server.On("GET", ".*/namespaces/a/.*", static call =>
-            call.StatusAsync(403, "Forbidden", "forbidden: User \"me\" cannot list resource \"statefulsets\"")
-        );
-
-        Assert.Single(Shell.Ok("'a/b' | Get-ConsulService @kube").Output);
-    }
-
     [Theory]
     [InlineData("Get-ConsulService web -Address $address", null)]
     [InlineData("'web' | Get-ConsulService -Address $address", null)]
@@ -105,12 +84,9 @@ public sealed class ServiceNameTests : FakeShellTest
 
     [Theory]
     [Trait(Tier.Trait, Tier.CI)]
-    [InlineData("web", "web")]
-    [InlineData("consul", "KubeConfigNotFound,ConsulPets.Commands.GetConsulServiceCommand")]
-    public async Task Piped_name_other_than_consul_goes_to_the_address_in_the_environment_without_a_kubeconfig(
-        string name,
-        string expected
-    )
+    [InlineData("web")]
+    [InlineData("consul")]
+    public async Task Piped_name_goes_to_the_address_in_the_environment_without_a_kubeconfig(string name)
     {
         await using FakeApiServer agent = await StartAgentAsync();
         string command = $"('{name}' | Get-ConsulService -ErrorAction Stop).Name";
@@ -120,7 +96,7 @@ public sealed class ServiceNameTests : FakeShellTest
             ("KUBECONFIG", "/none/such"),
             ("CONSUL_HTTP_ADDR", $"{agent.Address}")
         );
-        Assert.Equal(expected, lines[0]);
+        Assert.Equal(name, lines[0]);
     }
 
     [Theory]

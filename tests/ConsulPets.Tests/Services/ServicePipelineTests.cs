@@ -93,7 +93,6 @@ public sealed class ServicePipelineTests : FolderTest
     [InlineData("Get-ConsulPetSet @kube | Test-ConsulService pay -From web")]
     [InlineData("Test-ConsulService pay -From web @kube | Test-ConsulService")]
     [InlineData($"Test-ConsulService pay -From web @kube | {Stored} | Test-ConsulService")]
-    [InlineData("Test-ConsulService pay -Fr web")]
     public void Input_and_parameters_ask_one_question(string command) =>
         Assert.Equal(
             Shell.Ok("Test-ConsulService pay -From web @kube").Output.Select(static check => $"{check}"),

@@ -140,14 +140,6 @@ public sealed class FindLeftoversTests : FakeShellTest
         );
 
     [Fact]
-    public void Name_of_a_set_is_answered_with_the_pipeline() =>
-        Assert.Contains(
-            "Find-StalePet consul | Remove-StalePet",
-            $"{Shell.Run("Remove-StalePet consul @kube").Errors[0]}",
-            StringComparison.Ordinal
-        );
-
-    [Fact]
     public void Node_stays_with_a_warning_if_Consul_reports_hidden_instances()
     {
         Server.On("GET", ".*/v1/catalog/node-services/lost-virtual", static call =>

@@ -103,7 +103,7 @@ internal abstract record Suggestion
             ),
             Preview preview => ShellCommand.Create($"{preview.Command.ToCommand(set)} -Force -WhatIf"),
             Repair => ShellCommand.Create($"Repair-ConsulQuorum {set}"),
-            RemoveStale => ShellCommand.Create($"Find-StalePet {set} | Remove-StalePet"),
+            RemoveStale => ShellCommand.Create($"Remove-StalePet {set}"),
             _ => throw new InvalidOperationException(ToString()),
         };
 

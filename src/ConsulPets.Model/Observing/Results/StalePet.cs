@@ -28,6 +28,9 @@ public static class StalePetKind
 
     /// <summary>A client agent that failed, and that has no Pod.</summary>
     public const string Client = nameof(Client);
+
+    /// <summary>The kinds that servers leave behind.</summary>
+    internal static IReadOnlyList<string> OfServers { get; } = [Member, RaftPeer, WanMember, Volume];
 }
 
 /// <summary>What a server or another Pod has left behind.</summary>

@@ -79,6 +79,13 @@ public sealed class GetConsulBackupCommand : ClusterCmdlet
             throw BackupStopper.CreateNotEnabledError(namespaceName, setName);
         }
 
+        // Backups outlive their set, so only a namespace that does not exist is an error.
+        var explainer = new MissingSetExplainer(cluster, namespaceName);
+        if (backupsBySet.Count == 0 && await explainer.FindNamespaceErrorAsync(namespaceName, StopToken) is { } error)
+        {
+            throw error;
+        }
+
         foreach (ObservedBackups backups in backupsBySet.Where(backups => names.IsMatch(backups.PetSet)))
         {
             if (FromVolume)

@@ -45,6 +45,16 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     [ValidateNotNullOrEmpty]
     public string Name { get; set; } = string.Empty;
 
+    // An alias of -Name would bind the column PetSet of a row, and leave out all other columns.
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    [ArgumentCompleter(typeof(NoCompleter))]
+    public string PetSet
+    {
+        get => Name;
+        set => Name = value;
+    }
+
     [Parameter(Mandatory = true, ParameterSetName = ManifestSet)]
     [ValidateNotNullOrEmpty]
     public object[] Manifest { get; set; } = [];
@@ -153,8 +163,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     protected override object? ErrorTarget => Name;
 
+    private bool HasName => IsBound(nameof(Name)) || IsBound(nameof(PetSet));
+
     protected override Task ProcessAsync()
     {
+        RequireNameOrPetSet();
         if (ParameterSetName is ValuesSet or RowSet)
         {
             return CreateAsync();
@@ -168,12 +181,12 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private async Task CreateAsync()
     {
-        if (!IsBound(nameof(Name)))
+        if (!HasName)
         {
             Name = Row?.Name
                 ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
         }
-        if (MyInvocation.ExpectingInput && Row is null && WasSpecified(nameof(Name)))
+        if (MyInvocation.ExpectingInput && Row is null && (WasSpecified(nameof(Name)) || IsBound(nameof(PetSet))))
         {
             await WarnAsync(
                 "The object from the pipeline has no property Name, so only its Namespace, Context, "
@@ -235,7 +248,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             .. convertedManifests.Select(static manifest => ManifestParameter.ToJson(manifest, nameof(Manifest))),
         ];
         var overrides = new ManifestOverrides(
-            IsBound(nameof(Name)) ? Name : null,
+            HasName ? Name : null,
             IsBound(nameof(Replicas)) ? Replicas : null,
             IsBound(nameof(Image)) ? Image : null,
             Namespace ?? Resolver.FindCurrentSession()?.Namespace,

@@ -25,6 +25,14 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     public PetSetReference? Name { get; set; }
 
     [Parameter]
+    [Alias("A")]
+    public SwitchParameter AllNamespaces
+    {
+        get => Resolver.SearchesAllNamespaces;
+        set => Resolver.SearchesAllNamespaces = value;
+    }
+
+    [Parameter]
     public SwitchParameter Quiet { get; set; }
 
     [Parameter]
@@ -37,7 +45,8 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
 
     private protected override bool IsGate => Quiet;
 
-    private protected override bool ShouldLogEmptyResult => !Quiet;
+    // The top of a long table scrolls away, so the verdict follows it. Later commands can hold the rows back.
+    private bool EndsWithSummary => !IsCaptured && MyInvocation.PipelinePosition == MyInvocation.PipelineLength;
 
     protected override async Task ProcessAsync()
     {
@@ -51,29 +60,10 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         {
             await AnswerAsync(setCount > 0 && healthyCount == setCount);
         }
-        else
+        else if (EndsWithSummary && reportedSets.Count > 0)
         {
-            await OnPipelineThreadAsync(ShowSummary);
-        }
-    }
-
-    // The summary is in no stream, because scripts expect one information record for each set.
-    private void ShowSummary()
-    {
-        if (IsCaptured || !CommandStreams.AreResultsSentToHost(this))
-        {
-            return;
-        }
-
-        bool ignoresInformation = CommandStreams.GetInformationPreference(this) == ActionPreference.Ignore;
-        if (ignoresInformation || CommandStreams.IsInformationRedirected(this))
-        {
-            return;
-        }
-
-        foreach (string line in CheckSummary.Format(Host, reportedSets))
-        {
-            Host.UI.WriteLine(line);
+            List<string> lines = await OnPipelineThreadAsync(() => CheckSummary.Format(Host, reportedSets));
+            await WriteHostTextAsync(string.Join('\n', lines));
         }
     }
 
@@ -86,12 +76,20 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
         {
             healthyCount++;
         }
-        if (!Quiet)
+
+        if (Quiet)
         {
-            var reportedSet = new ReportedSet(set.FullName, checks, State: null);
-            reportedSets.Add(reportedSet);
-            await InformAsync(reportedSet.Verdict);
-            await WriteAllAsync(checks);
+            return;
         }
+
+        var reportedSet = new ReportedSet(set.FullName, checks, State: null);
+        reportedSets.Add(reportedSet);
+        if (!EndsWithSummary)
+        {
+            await InformAsync(reportedSet.Verdict);
+        }
+
+        bool isDiscovered = Resolver.IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
+        await WriteAllAsync(checks.Select(check => check with { IsFromAllNamespaces = isDiscovered }));
     }
 }

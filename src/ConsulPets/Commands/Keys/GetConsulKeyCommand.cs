@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using System.Text.RegularExpressions;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Hosting;
@@ -11,10 +10,9 @@ namespace ConsulPets.Commands;
 /// <summary>Gets the live keys and values of a pet set, or of the Consul cluster at an address.</summary>
 [Cmdlet(VerbsCommon.Get, "ConsulKey")]
 [OutputType(typeof(ConsulKey))]
-public sealed partial class GetConsulKeyCommand : KeyCmdlet
+public sealed class GetConsulKeyCommand : KeyCmdlet
 {
     private readonly Dictionary<DataLocation, DataSource> sources = [];
-    private bool hasFoundPipedKey;
 
     [Parameter(Position = 0)]
     [Alias("Name")]
@@ -34,29 +32,26 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
 
     protected override async Task ProcessAsync()
     {
-        // Released scripts pipe text to a script block, as in: 'shop' | Get-ConsulKey -PetSet { "$_/consul" }
-        bool isForScriptBlock =
-            HasScriptBlockArgument
-            && !WasSpecified(nameof(InputObject))
-            && InputObject?.BaseObject is not PSCustomObject and not ConsulKeyValue;
-        bool canNameKey = !WasSpecified(nameof(Key)) && !isForScriptBlock;
-        KeyInput? input = InputObject is not null && canNameKey ? new KeyInput(InputObject) : null;
-        bool hasPipedSet = PetSet is not null && SpecifiedPetSet is null;
-        bool canBeSet = hasPipedSet && Address is null && !hasFoundPipedKey;
-        if (canBeSet && input is { Text: { } text } && PetSetName().IsMatch(text))
+        KeyInput? input = InputObject is null ? null : new KeyInput(InputObject);
+        bool isText = input?.Text is not null;
+        if (!WasSpecified(nameof(Key)) && (isText || input is { HasKey: true }))
         {
-            await ReadSetOrKeyAsync(input);
+            await ReadPipedKeyAsync(input!);
+            return;
         }
-        else if (input is { Text: not null } || (input is { HasKey: true } && !hasPipedSet))
+
+        if (isText && !HasScriptBlockArgument)
         {
-            await ReadPipedKeyAsync(input);
+            throw ErrorRecords.InvalidArgument(
+                $"'{input!.Text}' from the pipeline names a key, so it cannot be used together with -Key.",
+                "Omit -Key. Specify a pet set with -PetSet, or pipe it from Get-ConsulPetSet.",
+                input.Text
+            );
         }
-        else
-        {
-            Resolver.CheckInput(PetSet);
-            RequireLocationFromInput();
-            await ListAsync(await OpenForReadingAsync(PetSet, ReadOrder.PreferLeader));
-        }
+
+        Resolver.CheckInput(PetSet);
+        RequireLocationFromInput();
+        await ListAsync(await OpenForReadingAsync(BoundLocation, PetSet, ReadOrder.PreferLeader));
     }
 
     // Otherwise, input that names nothing would select all keys, which the next command can delete.
@@ -74,40 +69,18 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
         }
     }
 
-    // Released scripts pipe the names of pet sets, and rely on the ID of the error for a missing one.
-    private async Task ReadSetOrKeyAsync(KeyInput input)
-    {
-        DataSource source;
-        try
-        {
-            source = await OpenForReadingAsync(PetSet, ReadOrder.PreferLeader);
-        }
-        catch (ConsulPetsException setError)
-            when (setError.ErrorId
-                    is ErrorId.PetSetNotFound
-                        or ErrorId.KubernetesForbidden
-                        or ErrorId.KubeConfigNotFound
-            )
-        {
-            try
-            {
-                await ReadPipedKeyAsync(input);
-                return;
-            }
-            catch (ConsulPetsException keyError) when (!setError.EndsCommand)
-            {
-                string message =
-                    $"'{input.Text}' is neither a key nor a pet set. {keyError.Message} {setError.Message}";
-                throw new ConsulPetsException(setError.ErrorId, message, keyError.Advice, setError.Target, setError);
-            }
-        }
-
-        await ListAsync(source);
-    }
-
     // A name from the pipeline has no wildcards.
     private async Task ReadPipedKeyAsync(KeyInput input)
     {
+        if (PetSet is { Columns: not null } && SpecifiedPetSet is null)
+        {
+            throw ErrorRecords.InvalidArgument(
+                "The input has the columns 'Key' and 'Name', so it can name a key or a pet set.",
+                "Rename the column 'Name' to 'PetSet', or specify -PetSet.",
+                MyInvocation.MyCommand.Name
+            );
+        }
+
         (KeyEdit? key, DataLocation target) = await OnPipelineThreadAsync(() =>
             (input.IsBlank ? null : input.ReadKey(SpecifiedLocation), GetTarget(input))
         );
@@ -118,8 +91,7 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
 
         if (!sources.TryGetValue(target, out DataSource? source))
         {
-            source = await OpenSourceAsync(target.Address, UseTarget(target), ReadOrder.PreferLeader);
-            await WarnIfOutdatedAsync(source);
+            source = await OpenForReadingAsync(target, SpecifiedPetSet, ReadOrder.PreferLeader);
             sources[target] = source;
         }
 
@@ -131,16 +103,11 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
         string name = key.HasExactName ? key.Name : await TrimSlashAsync(source, key.Name);
         KeyEntry entry = await new KeyReader(source).FindAsync(name, StopToken)
             ?? throw CreateNotFoundError(new KeyPattern(KeyPattern.Escape(name)), source);
-        hasFoundPipedKey = true;
         await WriteAsync(new ConsulKey(entry, source.Location));
     }
 
     private async Task ListAsync(DataSource source)
     {
-        bool isAmbiguous =
-            !WasSpecified(nameof(Key))
-            && InputObject is not null
-            && new KeyInput(InputObject) is { Text: not null } or { HasKey: true };
         var reader = new KeyReader(source);
         List<KeyPattern> earlierPatterns = [];
         List<ConsulPetsException> deferredErrors = [];
@@ -186,7 +153,7 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
             WriteAllAsync(
                 from key in keys
                 where !earlierPatterns.Any(pattern => pattern.Matches(key.Name))
-                select new ConsulKey(key, source.Location) { IsFromAmbiguousInput = isAmbiguous }
+                select new ConsulKey(key, source.Location)
             );
     }
 
@@ -232,8 +199,4 @@ public sealed partial class GetConsulKeyCommand : KeyCmdlet
             pattern.Prefix
         );
     }
-
-    // A name or namespace/name that Kubernetes allows.
-    [GeneratedRegex(@"\A([a-z0-9-]+/)?[a-z0-9][a-z0-9.-]*\z")]
-    private static partial Regex PetSetName();
 }

@@ -73,13 +73,6 @@ public abstract class KeyCmdlet : DataCmdlet
         }
     }
 
-    /// <summary>Selects the cluster and the namespace of a target, and returns its pet set.</summary>
-    private protected PetSetReference? UseTarget(DataLocation target)
-    {
-        (KubeConfig, Context, Namespace) = (target.KubeConfig, target.Context, target.Namespace);
-        return SpecifiedPetSet ?? (target.PetSet is { } name ? new PetSetReference(name) : null);
-    }
-
     /// <summary>
     /// Removes a leading slash, as the consul command does. Old versions of Consul can store names with one. If such a
     /// key exists, the slash stays, because the name would otherwise select another key.

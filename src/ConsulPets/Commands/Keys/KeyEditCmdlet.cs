@@ -81,9 +81,9 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
 
     private async Task<KeyEditor> PlanAsync(DataLocation target, List<KeyEdit> edits)
     {
-        PetSetReference? petSet = UseTarget(target);
-        DataSource source = await OpenSourceAsync(target.Address, petSet, ReadOrder.PreferLeader);
-        if (source.Set is not null && Resolver.FindDefaultAddress(petSet) is not null)
+        DataSource source = await OpenSourceAsync(target, SpecifiedPetSet, ReadOrder.PreferLeader);
+        bool isDefaultSet = source.Set is not null && target.PetSet is null;
+        if (isDefaultSet && Resolver.At(target).FindDefaultAddress(null) is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.PetSetAmbiguous,

@@ -125,18 +125,6 @@ internal sealed class KeyInput(PSObject item)
             _ => DataLocation.Default,
         };
 
-    /// <summary>Refuses a key that the user may not have meant to select.</summary>
-    public void RequireClearSelection()
-    {
-        if (key is ConsulKey { IsFromAmbiguousInput: true })
-        {
-            throw Refuse(
-                "Get-ConsulKey has returned all keys, because it took its piped input for a pet set.",
-                "Pipe the names or rows directly to this command. To select all keys, use: Get-ConsulKey *"
-            );
-        }
-    }
-
     public ulong? ReadFlags(string name) => ReadNumber(nameof(ConsulKey.Flags), name, ulong.MaxValue);
 
     public byte[] ReadValue(string name)

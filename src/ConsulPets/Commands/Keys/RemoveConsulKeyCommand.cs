@@ -11,6 +11,7 @@ public sealed class RemoveConsulKeyCommand() : KeyEditCmdlet(deletes: true)
 {
     // An array as the type would turn the name 007 into 7.
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true)]
+    [Alias("Name")]
     [AllowNull]
     [ArgumentCompleter(typeof(LiteralKeyCompleter))]
     public PSObject? Key { get; set; }
@@ -33,7 +34,6 @@ public sealed class RemoveConsulKeyCommand() : KeyEditCmdlet(deletes: true)
             bool isEmptyLine = !WasSpecified(nameof(Key)) && input.IsBlank;
             if (!isEmptyLine)
             {
-                input.RequireClearSelection();
                 Add(input.ReadKey(SpecifiedLocation), input);
             }
         }

@@ -14,6 +14,7 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
 
     // The binding by name lets a script block compute the name for each input object.
     [Parameter(Position = 0, ValueFromPipelineByPropertyName = true)]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(LiteralKeyCompleter))]
     [NotKeyObject]
     public string? Key { get; set; }
@@ -49,7 +50,6 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
         }
         else if (input is { IsBlank: false })
         {
-            input.RequireClearSelection();
             KeyEdit edit = input.ReadKey(SpecifiedLocation);
             if (hasKey && Key != edit.Name)
             {

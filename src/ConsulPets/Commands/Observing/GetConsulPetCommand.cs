@@ -41,14 +41,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        if (AllNamespaces && PetSet?.Namespace is null)
-        {
-            await WriteAllNamespacesAsync(cluster);
-        }
-        else
-        {
-            await ReadEachPetSetAsync(cluster, PetSet, set => WriteServersAsync(cluster, set));
-        }
+        await ReadEachPetSetAsync(cluster, PetSet, set => WriteServersAsync(cluster, set));
         namespaceName = Resolver.ResolveNamespace(cluster, PetSet);
     }
 
@@ -63,7 +56,7 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         foreach (string name in new NamePatterns(Name).FindMissing(serverNames))
         {
             // If no server has the name, the user might mean a pet set.
-            var matchingSets = sets.FindAll(item => HasName(item.Set, name));
+            var matchingSets = sets.FindAll(item => item.Set.HasName(name));
             foreach ((_, Func<Task> writeOmittedServersAsync) in matchingSets)
             {
                 await writeOmittedServersAsync();
@@ -75,34 +68,6 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
                     ServerNotFoundError.Create(name, AllNamespaces ? null : namespaceName, [], serverNames)
                 );
             }
-        }
-    }
-
-    private static bool HasName(ObservedWorkload set, string name)
-    {
-        string setName = name.Contains('/') ? set.FullName : set.Name;
-        return name.Equals(setName, StringComparison.OrdinalIgnoreCase);
-    }
-
-    private async Task WriteAllNamespacesAsync(ClusterConnection cluster)
-    {
-        Resolver.CheckInput(PetSet);
-        var names = new NamePatterns(PetSet is null ? null : [PetSet.Name]);
-        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(null, null, StopToken);
-        string[] setNames = [.. workloads.Select(static set => set.Name)];
-        if (names.FindMissing(setNames).FirstOrDefault() is { } missingName)
-        {
-            throw await cluster.Observer.ExplainMissingSetAsync(null, missingName, StopToken);
-        }
-
-        if (PetSet is null && workloads.Count == 0)
-        {
-            await NotifyEmptyAsync(cluster, null);
-        }
-
-        foreach (ObservedWorkload set in workloads.Where(set => names.IsMatch(set.Name)))
-        {
-            await ReportErrorsAsync(() => WriteServersAsync(cluster, set));
         }
     }
 

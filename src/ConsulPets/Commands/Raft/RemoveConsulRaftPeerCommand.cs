@@ -27,6 +27,7 @@ public sealed class RemoveConsulRaftPeerCommand : ClusterCmdlet
     public string[] NodeId { get; set; } = [];
 
     [Parameter(ParameterSetName = ById)]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }

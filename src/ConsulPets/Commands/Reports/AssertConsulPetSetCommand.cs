@@ -80,7 +80,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         string? summaryLine = await CIJob.AddSummaryAsync(report, StopToken);
         foreach (string line in lines.Append(summaryLine).OfType<string>())
         {
-            await WriteRunnerCommandAsync(line);
+            await WriteHostTextAsync(line);
         }
 
         // A file that cannot be written does not prevent the others.

@@ -11,7 +11,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulService), typeof(ConsulServiceInstance))]
 public sealed class GetConsulServiceCommand : DataCmdlet
 {
-    private readonly HashSet<string> pipedServices = [];
+    private readonly HashSet<(string Name, DataLocation Location, string? PetSet)> pipedServices = [];
     private readonly HashSet<string> notes = [];
 
     [Parameter(Position = 0)]
@@ -33,25 +33,30 @@ public sealed class GetConsulServiceCommand : DataCmdlet
 
     protected override object? ErrorTarget => (object?)PetSet ?? Address;
 
-    private bool HasSpecifiedSource => WasSpecified(nameof(PetSet)) || WasSpecified(nameof(Address));
+    private PetSetReference? SpecifiedPetSet => WasSpecified(nameof(PetSet)) ? PetSet : null;
 
     protected override Task ProcessAsync()
     {
-        // Forget the address of the previous input.
-        Address = WasSpecified(nameof(Address)) ? Address : null;
-        object? input = WasSpecified(nameof(Name)) || HasScriptBlockArgument ? null : InputObject?.BaseObject;
-        return input switch
+        bool hasName = WasSpecified(nameof(Name));
+        return InputObject?.BaseObject switch
         {
-            ConsulService service => ListAgainAsync(service, service.Name, service.PetSet, service.ConsulAddress),
-            ConsulServiceInstance item => ListAgainAsync(item, item.Name, item.PetSet, item.ConsulAddress),
-            string name when HasSpecifiedSource || !MyInvocation.ExpectingInput => ListAsync([name], PetSet),
-            string text when PetSet is not null && !IsBuiltInService(text) => ListPetSetOrServiceAsync(text),
+            ConsulService item when !hasName => ListAgainAsync(
+                item.Name,
+                Locate(item, item.PetSet, item.ConsulAddress)
+            ),
+            ConsulServiceInstance item when !hasName => ListAgainAsync(
+                item.Name,
+                Locate(item, item.PetSet, item.ConsulAddress)
+            ),
+            string name when !hasName => ListAsync([name], BoundLocation, SpecifiedPetSet),
+            string name when !HasScriptBlockArgument => throw ErrorRecords.InvalidArgument(
+                $"'{name}' from the pipeline names a service, so it cannot be used together with -Name.",
+                "Omit -Name. Specify a pet set with -PetSet, or pipe it from Get-ConsulPetSet.",
+                name
+            ),
             _ => ListNamesAsync(),
         };
     }
-
-    // Each catalog has this service, which would hide that the pet set of that name is missing.
-    private static bool IsBuiltInService(string name) => name.Equals("consul", StringComparison.OrdinalIgnoreCase);
 
     private async Task ListNamesAsync()
     {
@@ -65,71 +70,41 @@ public sealed class GetConsulServiceCommand : DataCmdlet
             );
         }
 
-        await ListAsync(Name, PetSet);
+        await ListAsync(Name, BoundLocation, PetSet);
     }
 
-    private Task ListAgainAsync(ClusterObject service, string name, string? petSet, string? address)
+    /// <summary>Returns where an earlier result is read again.</summary>
+    private DataLocation Locate(ClusterObject service, string? petSet, string? address)
     {
-        Namespace ??= service.Namespace;
-        Address ??= address;
-        if (WasSpecified(nameof(PetSet)) && PetSet is { Text: null })
+        DataLocation location = BoundLocation with
         {
-            // PowerShell has bound these to the service, but a pet set object has its own cluster.
-            Context = WasSpecified(nameof(Context)) ? Context : PetSet.Context;
-            KubeConfig = WasSpecified(nameof(KubeConfig)) ? KubeConfig : PetSet.KubeConfig;
+            Address = Address ?? address,
+            Namespace = Namespace ?? service.Namespace,
+            PetSet = petSet,
+        };
+        if (SpecifiedPetSet is not { Text: null } setObject)
+        {
+            return location;
         }
 
-        PetSetReference? reference = PetSet ?? (petSet is null ? null : new PetSetReference(petSet));
+        // PowerShell has bound these to the service, but a pet set object has its own cluster.
+        return location with
+        {
+            Context = WasSpecified(nameof(Context)) ? Context : setObject.Context,
+            KubeConfig = WasSpecified(nameof(KubeConfig)) ? KubeConfig : setObject.KubeConfig,
+        };
+    }
 
+    private Task ListAgainAsync(string name, DataLocation location)
+    {
         // All instances of a service ask the same question.
-        bool isNew = pipedServices.Add(string.Join('\n', name, reference, Namespace, Context, KubeConfig, Address));
-        return isNew ? ListAsync([NamePatterns.Escape(name)], reference) : Task.CompletedTask;
+        bool isNew = pipedServices.Add((name, location, SpecifiedPetSet?.ToString()));
+        return isNew ? ListAsync([NamePatterns.Escape(name)], location, SpecifiedPetSet) : Task.CompletedTask;
     }
 
-    // The pet set comes first, and keeps its error, because released scripts pipe the names of pet sets.
-    private async Task ListPetSetOrServiceAsync(string text)
+    private async Task ListAsync(string[] names, DataLocation location, PetSetReference? petSet)
     {
-        try
-        {
-            await ListAsync(Name, PetSet);
-        }
-        catch (ConsulPetsException exception)
-            when (exception.ErrorId == ErrorId.KubeConfigNotFound && Resolver.FindDefaultAddress(null) is not null)
-        {
-            await ListAsync([text], null);
-        }
-        catch (ConsulPetsException missingSet)
-            when (missingSet.ErrorId is ErrorId.PetSetNotFound or ErrorId.KubernetesForbidden)
-        {
-            string reason = "No service has this name either.";
-            try
-            {
-                if (await ListAsync([text], null, reportsMissing: false))
-                {
-                    return;
-                }
-            }
-            catch (ConsulPetsException exception)
-            {
-                reason = $"Cannot look for a service with this name: {exception.Message}";
-            }
-
-            throw new ConsulPetsException(
-                missingSet.ErrorId,
-                $"{missingSet.Message} {reason}",
-                missingSet.Advice,
-                missingSet.Target
-            )
-            {
-                EndsCommand = missingSet.EndsCommand,
-            };
-        }
-    }
-
-    /// <summary>Writes the services that match, and returns whether there are any.</summary>
-    private async Task<bool> ListAsync(string[] names, PetSetReference? petSet, bool reportsMissing = true)
-    {
-        DataSource source = await OpenForReadingAsync(petSet, ReadOrder.PreferFollower);
+        DataSource source = await OpenForReadingAsync(location, petSet, ReadOrder.PreferFollower);
         var reader = new InstanceReader(source);
         bool isDiscovered =
             source.Set is { } set
@@ -151,7 +126,7 @@ public sealed class GetConsulServiceCommand : DataCmdlet
                 await AddAsync(
                     ServiceArgument.IsServiceName(name) ? await reader.ReadServiceAsync(name, StopToken) : []
                 );
-                if (reportsMissing && !foundNames.Contains(name))
+                if (!foundNames.Contains(name))
                 {
                     throw await CreateNotFoundErrorAsync(source, name);
                 }
@@ -168,8 +143,6 @@ public sealed class GetConsulServiceCommand : DataCmdlet
         {
             await InformAsync(note, isLogged: true);
         }
-
-        return foundNames.Count > 0;
 
         async Task AddAsync(IEnumerable<CatalogInstance> instances)
         {

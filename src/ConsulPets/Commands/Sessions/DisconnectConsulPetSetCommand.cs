@@ -19,6 +19,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
     public ConsulSession[]? Session { get; set; }
 
     [Parameter(Mandatory = true, Position = 0, ParameterSetName = ByPetSet)]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }

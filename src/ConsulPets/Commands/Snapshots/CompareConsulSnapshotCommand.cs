@@ -22,6 +22,7 @@ public sealed class CompareConsulSnapshotCommand : SnapshotSourceCmdlet
     public object? Newer { get; set; }
 
     [Parameter(ParameterSetName = nameof(PetSet))]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }

@@ -24,6 +24,7 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
     public ConsulBackup? Backup { get; set; }
 
     [Parameter(Position = 1)]
+    [Alias("Name")]
     [ValidateNotNullOrEmpty]
     [SupportsWildcards]
     [KeyNames]

@@ -20,6 +20,7 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
     public ConsulBackup? Backup { get; set; }
 
     [Parameter(ValueFromPipeline = true, ParameterSetName = nameof(PetSet))]
+    [Alias("Name")]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     public PetSetReference? PetSet { get; set; }
 

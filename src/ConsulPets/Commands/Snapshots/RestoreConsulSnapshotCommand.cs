@@ -40,7 +40,17 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(PetSetCompleter))]
     [PetSetRow]
-    public PetSetReference? PetSet { get; set; }
+    public PetSetReference? PetSet
+    {
+        get => Name ?? field;
+        set;
+    }
+
+    // An alias of -PetSet would bind the name of a piped file.
+    [Parameter]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public PetSetReference? Name { get; set; }
 
     [Parameter]
     [ValidateNotNullOrEmpty]
@@ -63,6 +73,7 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
 
     protected override async Task ProcessAsync()
     {
+        RequireNameOrPetSet();
         if (InputObject is not null)
         {
             pipedKeys.Add(InputObject);

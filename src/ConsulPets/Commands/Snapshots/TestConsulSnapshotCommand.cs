@@ -32,9 +32,15 @@ public sealed class TestConsulSnapshotCommand : ClusterCmdlet
     [PetSetRow(IsGateArgument = true)]
     public PetSetReference? PetSet
     {
-        get;
+        get => Name ?? field;
         set => field = PetSetRowAttribute.IgnoreEmptyCell(value);
     }
+
+    // An alias of -PetSet would bind the name of a piped file.
+    [Parameter]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow(IsGateArgument = true)]
+    public PetSetReference? Name { get; set; }
 
     [Parameter]
     public SwitchParameter ComparePetSet { get; set; }
@@ -60,6 +66,7 @@ public sealed class TestConsulSnapshotCommand : ClusterCmdlet
 
     protected override async Task ProcessAsync()
     {
+        RequireNameOrPetSet();
         if (ValidateGateArgumentAttribute.FindError(this) is { } inputError)
         {
             await OnPipelineThreadAsync(() => WriteInputError(inputError));

@@ -1,24 +1,66 @@
 using System.Management.Automation;
+using ConsulPets.Completion;
 using ConsulPets.Engine.Stale;
-using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Stale;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Removes the stale items that Find-StalePet finds.</summary>
-[Cmdlet(VerbsCommon.Remove, "StalePet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+/// <summary>
+/// Removes what servers and other Pods have left behind. It searches for the items, or takes them from Find-StalePet.
+/// </summary>
+[Cmdlet(
+    VerbsCommon.Remove,
+    "StalePet",
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High,
+    DefaultParameterSetName = nameof(PetSet)
+)]
 [OutputType(typeof(StalePet))]
-public sealed class RemoveStalePetCommand : ClusterCmdlet
+public sealed partial class RemoveStalePetCommand : ClusterCmdlet
 {
-    private readonly List<StalePet> leftovers = [];
-    private readonly List<StalePet> removedItems = [];
-    private int alreadyRemovedCount;
+    private readonly List<StalePet> staleItems = [];
+    private readonly List<ConsulMember> members = [];
 
-    [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true)]
+    // Without the validation, an empty result of Find-StalePet as the argument would select all stale items.
+    [Parameter(Position = 0, ValueFromPipeline = true, ParameterSetName = nameof(PetSet))]
+    [Alias("Name")]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [ValidateNotNull]
+    [PetSetRow]
+    public PetSetReference? PetSet { get; set; }
+
+    [Parameter(ParameterSetName = nameof(PetSet))]
+    [ValidateSet(
+        StalePetKind.Member,
+        StalePetKind.RaftPeer,
+        StalePetKind.WanMember,
+        StalePetKind.Volume,
+        StalePetKind.Service,
+        StalePetKind.Node,
+        StalePetKind.Token,
+        StalePetKind.Client,
+        StaleFinder.All
+    )]
     [ValidateNotNullOrEmpty]
-    [NotText]
+    public string[] Kind { get; set; } = [.. StalePetKind.OfServers];
+
+    [Parameter(ParameterSetName = nameof(PetSet))]
+    [Parameter(ParameterSetName = nameof(Member))]
+    public SwitchParameter SingleCluster { get; set; }
+
+    [Parameter(ParameterSetName = nameof(PetSet))]
+    [Parameter(ParameterSetName = nameof(Member))]
+    [ValidateRange(2, 600)]
+    public int IntervalSeconds { get; set; } = 5;
+
+    [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
+    [ValidateNotNullOrEmpty]
     public StalePet[] InputObject { get; set; } = [];
+
+    [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ParameterSetName = nameof(Member))]
+    [ValidateNotNullOrEmpty]
+    public ConsulMember[] Member { get; set; } = [];
 
     [Parameter]
     public SwitchParameter IncludeVolume { get; set; }
@@ -26,31 +68,42 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     [Parameter]
     public SwitchParameter PassThru { get; set; }
 
-    protected override object? ErrorTarget => InputObject;
+    protected override object? ErrorTarget => (object?)PetSet ?? MyInvocation.MyCommand.Name;
 
     protected override async Task ProcessAsync()
     {
-        leftovers.AddRange(InputObject.Where(static item => LeftoverRules.Kinds.Contains(item.Kind)));
-        foreach (StalePet item in InputObject.Where(static item => !LeftoverRules.Kinds.Contains(item.Kind)))
+        if (ParameterSetName == nameof(InputObject))
         {
-            await ReportErrorsAsync(() => RemoveAsync(item));
+            staleItems.AddRange(InputObject);
+        }
+        else if (ParameterSetName == nameof(Member))
+        {
+            members.AddRange(Member);
+        }
+        else
+        {
+            await SearchSetAsync();
         }
     }
 
-    /// <summary>
-    /// Removes what other Pods have left. There can be thousands of items, so those of a pet set share one observation
-    /// and its Events.
-    /// </summary>
     protected override async Task EndAsync()
     {
-        var leftoversBySet = leftovers.GroupBy(static item =>
-            (item.KubeConfig, item.Context, item.Namespace, item.PetSet)
-        );
-        foreach (IEnumerable<StalePet> items in leftoversBySet)
+        List<ConsulMember> keptMembers = [];
+        foreach (var membersOfSet in members.GroupBy(static member => GetSetKey(member, member.PetSet)))
         {
-            IEnumerable<StalePet> services = items.Where(static item => item.Kind == StalePetKind.Service);
-            IEnumerable<StalePet> otherItems = items.Where(static item => item.Kind != StalePetKind.Service);
-            await ReportErrorsAsync(() => RemoveLeftoversAsync([.. services, .. otherItems]));
+            await ReportErrorsAsync(async () => keptMembers.AddRange(await SearchMembersAsync([.. membersOfSet])));
+        }
+
+        foreach (var itemsOfSet in staleItems.GroupBy(static item => GetSetKey(item, item.PetSet)))
+        {
+            await ReportErrorsAsync(() => RemoveAsync([.. itemsOfSet.Distinct()]));
+        }
+
+        // Each set of a Consul cluster lists all members, but a member is stale only for its own set.
+        keptMembers.RemoveAll(member => staleItems.Exists(item => StaleMembers.IsMatch(item, member)));
+        foreach (var membersOfSet in keptMembers.GroupBy(static member => GetSetKey(member, member.PetSet)))
+        {
+            await ReportErrorsAsync(() => ReportKeptMembersAsync([.. membersOfSet]));
         }
 
         if (removedItems.Count + alreadyRemovedCount > 0 && !PassThru)
@@ -59,183 +112,105 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         }
     }
 
-    private string DescribeResult()
-    {
-        string result = "Removed nothing.";
-        if (removedItems.Count > 0)
-        {
-            IEnumerable<string> counts = removedItems
-                .GroupBy(static item => item.Kind)
-                .Select(static kind => $"{kind.Key}: {kind.Count()}");
-            result = $"Removed {Phrases.Count(removedItems.Count, "stale item")} ({string.Join(", ", counts)}).";
-        }
+    // A row from Get-ConsulPetSet has the kind of its workload.
+    private protected override bool IsIgnoredColumn(string column) =>
+        !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.IsIgnoredColumn(column);
 
-        return alreadyRemovedCount == 0
-            ? result
-            : $"{result} Already gone: {Phrases.Count(alreadyRemovedCount, "item")}.";
-    }
+    private static (string?, string?, string?, string?) GetSetKey(ClusterObject item, string? petSet) =>
+        (item.KubeConfig, item.Context, item.Namespace, petSet);
 
-    private async Task RemoveLeftoversAsync(StalePet[] items)
-    {
-        Resolver.UseLocationOf(items[0]);
-        ClusterConnection cluster = await OpenAsync();
-        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
-            items[0].Namespace ?? Resolver.ResolveNamespace(cluster, null),
-            items[0].PetSet,
-            StopToken
-        );
-        if (await OnPipelineThreadAsync(IsWhatIf))
-        {
-            items = await FilterStillStaleAsync(cluster, workload, items);
-        }
-
-        var confirmedItems = new List<StalePet>();
-        foreach (StalePet item in items)
-        {
-            string action = $"{item.Kind} {item.Name} from Consul";
-            if (
-                await ConfirmAsync(
-                    $"{workload.FullName}: remove the {action}: {item.Reason}",
-                    $"Remove stale {action} of {DescribePetSet(cluster, workload)}? Reason: {item.Reason}."
-                )
-            )
-            {
-                confirmedItems.Add(item);
-            }
-        }
-
-        if (confirmedItems.Count > 0)
-        {
-            await this.RunWithEventsAsync(
-                cluster,
-                workload,
-                RemoveAllAsync,
-                Phrases.Count(confirmedItems.Count, "item")
-            );
-        }
-
-        async Task RemoveAllAsync()
-        {
-            PetSetObservation observation = await LeftoverFinder.ObserveAsync(cluster, workload, StopToken);
-            var remover = new LeftoverRemover(cluster, observation);
-            for (int index = 0; index < confirmedItems.Count; index++)
-            {
-                StalePet item = confirmedItems[index];
-                ShowProgress(
-                    $"Removing stale items of {workload.FullName}",
-                    $"{item.Kind} {item.Name}",
-                    index,
-                    confirmedItems.Count
-                );
-                await ReportErrorsAsync(async () =>
-                {
-                    bool isRemoved = await remover.RemoveAsync(item, StopToken);
-                    await TrackResultAsync(item, isRemoved);
-                });
-            }
-        }
-    }
-
-    // A removal checks each item just before it. -WhatIf removes nothing, so it checks them here.
-    private async Task<StalePet[]> FilterStillStaleAsync(
-        ClusterConnection cluster,
-        ObservedWorkload workload,
-        StalePet[] items
-    )
-    {
-        PetSetObservation observation = await LeftoverFinder.ObserveAsync(cluster, workload, StopToken);
-        var remover = new LeftoverRemover(cluster, observation);
-        var staleItems = new List<StalePet>();
-        foreach (StalePet item in items)
-        {
-            await ReportErrorsAsync(async () =>
-            {
-                bool exists = await remover.CheckAsync(item, StopToken);
-                if (exists)
-                {
-                    staleItems.Add(item);
-                }
-                else
-                {
-                    alreadyRemovedCount++;
-                }
-            });
-        }
-
-        return [.. staleItems];
-    }
-
-    private async Task TrackResultAsync(StalePet item, bool isRemoved)
-    {
-        if (!isRemoved)
-        {
-            LogVerbose($"'{item.Name}' is already removed.");
-            alreadyRemovedCount++;
-            return;
-        }
-
-        removedItems.Add(item);
-        if (PassThru)
-        {
-            await WriteAsync(item);
-        }
-    }
-
-    private async Task RemoveAsync(StalePet item)
+    private async Task<(ClusterConnection Cluster, ObservedWorkload Set)> OpenSetAsync(ClusterObject item, string name)
     {
         Resolver.UseLocationOf(item);
-        if (item.Kind == StalePetKind.Volume && !IncludeVolume)
+        ClusterConnection cluster = await OpenAsync();
+        string namespaceName = Resolver.ResolveNamespace(cluster, null);
+        return (cluster, await cluster.Observer.GetWorkloadAsync(namespaceName, name, StopToken));
+    }
+
+    private StaleFinder CreateFinder(ClusterConnection cluster, ObservedWorkload set, string[] kinds) =>
+        new(
+            WithProgress(cluster, $"Finding stale items of {set.FullName}"),
+            kinds,
+            SingleCluster,
+            TimeSpan.FromSeconds(IntervalSeconds)
+        );
+
+    private async Task SearchSetAsync()
+    {
+        // With -PetSet or -Kind, PowerShell binds only the location of a piped item, which would select all items.
+        if (MyInvocation.ExpectingInput && (PetSet is null || WasSpecified(nameof(PetSet))))
         {
-            await WarnAsync($"Volume '{item.Name}' and its data remain. To delete them, use -IncludeVolume.");
-            return;
+            throw ErrorRecords.InvalidArgument(
+                "The command cannot use the object from the pipeline.",
+                "Pipe a pet set. Or pipe results of Find-StalePet or Get-ConsulMember, and omit -PetSet and -Kind.",
+                MyInvocation.MyCommand.Name
+            );
         }
 
         ClusterConnection cluster = await OpenAsync();
-        var remover = new StaleRemover(cluster);
-        string namespaceName = item.Namespace ?? Resolver.ResolveNamespace(cluster, null);
-        (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(item, namespaceName, StopToken);
-        plan.Refusal?.Throw(item);
-        if (plan.Steps.Count == 0)
+        ObservedWorkload set = await Resolver.FindOnePetSetAsync(cluster, PetSet);
+        StaleFinder finder = CreateFinder(cluster, set, Kind);
+        await foreach (IReadOnlyList<StalePet> items in finder.FindAsync(set, StopToken))
         {
-            await TrackResultAsync(item, isRemoved: false);
-            return;
+            staleItems.AddRange(items);
         }
 
-        string question =
-            $"Remove stale {item.Kind} {item.Name} of pet set '{item.PetSet}' "
-            + $"{DescribeLocation(cluster, namespaceName)}?";
-        if (!await ConfirmAsync(TableText.FormatPlan(plan.Target, plan.Steps), question))
-        {
-            return;
-        }
-
-        ShowProgress($"Removing stale {item.Kind} {item.Name}", "waiting until gossip and Raft agree");
-        await this.RunWithEventsAsync(
-            cluster,
-            observation.Workload,
-            () => remover.RemoveAsync(item, observation.Workload, StopToken),
-            $"{item.Kind} {item.Name}"
-        );
-        await TrackResultAsync(item, isRemoved: true);
+        await InformAsync(finder.DescribeResult(set, suggestsAll: !IsBound(nameof(Kind)))!, isLogged: true);
     }
 
-    // PowerShell would report only that it cannot convert the text.
-    private sealed class NotTextAttribute : ArgumentTransformationAttribute
+    /// <summary>Selects the members that a search finds stale, and returns the other members.</summary>
+    private async Task<List<ConsulMember>> SearchMembersAsync(List<ConsulMember> candidates)
     {
-        public override object Transform(EngineIntrinsics engineIntrinsics, object inputData)
+        if (candidates[0].PetSet is not { } setName)
         {
-            object value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
-            if (value is not string name)
-            {
-                return inputData;
-            }
-
-            throw new ArgumentException(
-                PlainText.Sanitize(
-                    "Remove-StalePet needs objects from Find-StalePet, as in: "
-                        + $"Find-StalePet {name} | Remove-StalePet"
-                )
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "The members were read from an address. Only Kubernetes can prove that their Pods are gone.",
+                "Get the members with Get-ConsulMember -PetSet.",
+                candidates[0]
             );
+        }
+
+        int leftCount = candidates.RemoveAll(StaleMembers.IsClientThatLeft);
+        if (leftCount > 0)
+        {
+            await InformAsync(
+                $"Skipped {Phrases.Count(leftCount, "client")} with the status Left. "
+                    + "Consul has removed the services of such a client, and forgets its name by itself.",
+                isLogged: true
+            );
+        }
+
+        if (candidates.Count == 0)
+        {
+            return [];
+        }
+
+        (ClusterConnection cluster, ObservedWorkload set) = await OpenSetAsync(candidates[0], setName);
+        StaleFinder finder = CreateFinder(cluster, set, StaleMembers.GetKinds(candidates));
+        await foreach (IReadOnlyList<StalePet> items in finder.FindAsync(set, StopToken))
+        {
+            staleItems.AddRange(items.Where(item => candidates.Exists(member => StaleMembers.IsMatch(item, member))));
+        }
+
+        return candidates;
+    }
+
+    private async Task ReportKeptMembersAsync(ConsulMember[] keptMembers)
+    {
+        (ClusterConnection cluster, ObservedWorkload set) = await OpenSetAsync(keptMembers[0], keptMembers[0].PetSet!);
+        var questions = new ConsulReadOptions(Wan: true, EveryAgent: true);
+        PetSetObservation observation = await cluster.Observer.ObserveAsync(set, questions, StopToken);
+        foreach (ConsulMember member in keptMembers)
+        {
+            if (StaleMembers.FindRefusal(member, observation) is { } refusal)
+            {
+                await WriteErrorAsync(refusal.ToException(member));
+            }
+            else
+            {
+                alreadyRemovedCount++;
+            }
         }
     }
 }
