@@ -185,16 +185,18 @@ public sealed class ColdStartTests
     }
 
     [Theory]
-    [InlineData(false, "Warning: .*not on a persistent volume")]
-    [InlineData(true, "Passed: .*restore a snapshot")]
-    public void DaemonSet_of_the_module_passes_a_deep_gate_with_a_note_about_its_data(bool deep, string pattern)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void DaemonSet_of_the_module_gets_a_warning_about_its_data(bool deep)
     {
         CheckInput input = CheckInput
             .HealthyDaemonSet()
             .WithObservation(static set => set.Workload(static workload => workload with { IsCreatedByModule = true }))
             .WithSurroundings(around => around with { Deep = deep ? new() : null });
 
-        Assert.Matches(pattern, $"{Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input)}");
+        ConsulPetSetCheck check = Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input);
+
+        Assert.Matches("Warning: .*not on a persistent volume", $"{check}");
     }
 
     [Fact]

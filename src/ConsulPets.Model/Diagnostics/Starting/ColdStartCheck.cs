@@ -31,14 +31,6 @@ internal static class ColdStartCheck
 
     private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedStart start)
     {
-        if (start.TemporaryData is not null && AcceptsDataLoss(subject))
-        {
-            const string Detail =
-                "A trial Pod started. A DaemonSet has no persistent volumes, so after the loss of all Pods, "
-                + "you must restore a snapshot.";
-            return CheckVerdict.Passed(Detail) with { IsNotable = true };
-        }
-
         if (VolumeChecks.DescribePossibleWipe(subject.Observation) is { } dataAgeNote)
         {
             return CheckVerdict.Passed($"New Pods would start, and find each other. {dataAgeNote}") with
@@ -61,11 +53,7 @@ internal static class ColdStartCheck
     {
         PetSetObservation set = subject.Observation;
         StartDryRun dryRun = start.Trial!;
-        if (!AcceptsDataLoss(subject))
-        {
-            yield return StartRules.CheckDataIsPersistent(start);
-        }
-
+        yield return StartRules.CheckDataIsPersistent(start);
         yield return StartRules.FindVolumeWipe(set.Workload);
         yield return CheckClaimsSurvive(set);
         if (dryRun.Refusal is { } refusal)
@@ -97,11 +85,6 @@ internal static class ColdStartCheck
         var joinRules = new JoinRules(set, start, dryRun.UnresolvedNames ?? [], isColdStart: true);
         yield return joinRules.FindProblem(JoinRules.GetAddressesForNewPod(set, start));
     }
-
-    // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because
-    // released scripts rely on that.
-    private static bool AcceptsDataLoss(CheckSubject subject) =>
-        subject is { Surroundings.Deep: not null, Workload: { IsCreatedByModule: true, Kind: PetSetKind.DaemonSet } };
 
     private static string? DescribeUncheckedPart(CheckSubject subject, ObservedStart start) =>
         start switch
