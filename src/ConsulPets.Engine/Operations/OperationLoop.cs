@@ -413,12 +413,11 @@ internal sealed class OperationLoop(
         WaitRules.IsTransientRefusal(refusal, set)
         && cluster.Clock.GetElapsedTime(refusedSince!.Value) < PetSetObserver.RecoveryTimeout;
 
-    // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
     private bool ShouldWaitForBudget(PetSetObservation set)
     {
         budgetRefusedSince ??= cluster.Clock.GetTimestamp();
         TimeSpan waitTime = cluster.Clock.GetElapsedTime(budgetRefusedSince.Value);
-        return WaitRules.BudgetCanLag(set) && waitTime < WaitRules.MaxBudgetLag && waitTime < timeout / 2;
+        return WaitRules.BudgetCanLag(set) && waitTime < WaitRules.MaxBudgetLag;
     }
 
     // Returns whether a retry can succeed. A restart of named servers does not wait for a disruption budget, because

@@ -45,13 +45,7 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Volume_is_kept_if_a_disruption_budget_forbids_the_restart()
     {
-        Lab.Server.FailNext(
-            1,
-            "POST",
-            ".*/eviction",
-            429,
-            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
-        );
+        RefuseEvictions(1);
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart with { Kind = OperationKind.Reset }));
         Assert.DoesNotContain(Lab.Server.Writes, static write =>
             write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal)
@@ -136,13 +130,7 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Disruption_budget_is_reported_at_once_and_no_state_stays()
     {
-        Lab.Server.FailNext(
-            9,
-            "POST",
-            ".*/eviction",
-            429,
-            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
-        );
+        RefuseEvictions(9);
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 300));
         Assert.False(IsMarked());
     }
@@ -156,30 +144,36 @@ public class NamedRestartTests : FakeClusterTest
         Lab.Set.Cluster.Change("default", "pods", "consul-2", pod =>
             pod["status"]!["conditions"]![0]!["lastTransitionTime"] = Lab.Cluster.Clock.GetUtcNow()
         );
-        Lab.Server.FailNext(
-            1,
-            "POST",
-            ".*/eviction",
-            429,
-            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
-        );
+        RefuseEvictions(1);
         string uid = Uid("consul-1");
         await RunAsync(Restart);
         Assert.NotEqual(uid, Uid("consul-1"));
     }
 
     [Fact]
-    public async Task Disruption_budget_is_reported_if_the_Pod_of_a_healthy_server_never_becomes_ready()
+    public async Task Restart_waits_for_a_disruption_budget_beyond_half_of_its_timeout()
     {
         Lab.Set.SetReady("consul-2", false);
-        Lab.Server.FailNext(
-            999,
-            "POST",
-            ".*/eviction",
-            429,
-            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
+        RefuseEvictions(9);
+        string uid = Uid("consul-1");
+        await RunAsync(Restart, timeoutSeconds: 12);
+        Assert.NotEqual(uid, Uid("consul-1"));
+    }
+
+    [Theory]
+    [InlineData(12, nameof(ErrorId.WaitTimedOut))]
+    [InlineData(30, nameof(ErrorId.DisruptionBudgetExceeded))]
+    public async Task Disruption_budget_is_reported_if_the_Pod_of_a_healthy_server_never_becomes_ready(
+        int timeoutSeconds,
+        string errorId
+    )
+    {
+        Lab.Set.SetReady("consul-2", false);
+        RefuseEvictions(999);
+        ConsulPetsException error = await FailsAsync(Enum.Parse<ErrorId>(errorId), () =>
+            RunAsync(Restart, timeoutSeconds)
         );
-        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 12));
+        Assert.Contains("A PodDisruptionBudget does not allow the eviction", error.Message, StringComparison.Ordinal);
         Assert.False(IsMarked());
     }
 
@@ -264,6 +258,15 @@ public class NamedRestartTests : FakeClusterTest
             await Lab.PrepareAsync(operation),
             TimeSpan.FromSeconds(timeoutSeconds),
             Token
+        );
+
+    private void RefuseEvictions(int count) =>
+        Lab.Server.FailNext(
+            count,
+            "POST",
+            ".*/eviction",
+            429,
+            KubernetesStatus.Create(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
 
     private string Uid(string pod) => (string)Lab.Set.Cluster.Find("default", "pods", pod)!["metadata"]!["uid"]!;
