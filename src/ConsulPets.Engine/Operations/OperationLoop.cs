@@ -295,8 +295,7 @@ internal sealed class OperationLoop(
             outcome = new StepOutcome(step, exception.ErrorId, SecretPatterns.Hide(exception.Message));
             if (FailedSteps.FindFallback(view, outcome) is { } fallback)
             {
-                Action<string>? report = fallback.IsWarning ? cluster.OnWarning : cluster.OnPlanNote;
-                report?.Invoke($"{fallback}");
+                cluster.OnWarning?.Invoke($"{fallback}");
             }
 
             cluster.OnVerbose?.Invoke($"cannot {step.Description}: {outcome.Message}");

@@ -136,7 +136,10 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
         {
             cluster.OnWaiting?.Invoke($"taking the change of {automaticRollback.Server} back");
             PreparedRollout undoRollout = await preparer.PrepareRollbackAsync(workload, automaticRollback, leaseToken);
-            var loop = new OperationLoop(cluster, undoRollout, timeout, borrowed) { OnStep = OnStep };
+
+            // With -WarningAction Stop, a warning would end the command in the middle of the rollback.
+            ClusterConnection quietCluster = cluster with { OnWarning = cluster.OnInformation };
+            var loop = new OperationLoop(quietCluster, undoRollout, timeout, borrowed) { OnStep = OnStep };
             await loop.RunAsync(leaseToken, userToken);
         }
         catch (ConsulPetsException rollbackError)

@@ -158,6 +158,61 @@ public sealed class RefusedMethodTests : RevisionsTest
         Assert.Contains("unless an autoscaler adds", question, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(Resize)]
+    [InlineData(Patch)]
+    public void Missing_permission_that_leads_to_new_Pods_is_in_the_prompt_and_is_a_warning(string path)
+    {
+        const string Risk = "(?s)permission is missing.*alice.*locks";
+        Refuse(path, 403, Denied);
+
+        Assert.Matches(Risk, Question(Update));
+        ShellResult result = Shell.Run($"try {{ {Update} @kube -Confirm:$false -WarningAction Stop }} catch {{}}");
+
+        Assert.Matches(Risk, Assert.Single(result.Warnings));
+        Assert.Empty(Server.Changes);
+    }
+
+    [Fact]
+    public void Missing_permission_for_commands_in_a_Pod_is_in_the_prompt()
+    {
+        Server.On("GET", ".*/exec", static call =>
+            call.StatusAsync(403, "Forbidden", "User \"alice\" cannot get resource \"pods/exec\"")
+        );
+        Assert.Matches("(?s)permission is missing.*locks", Question("Restart-ConsulPetSet consul -InPlace"));
+    }
+
+    [Theory]
+    [InlineData("-ReplacePods", 403, Denied)]
+    [InlineData("-Label @{ team = 'a' }", 403, Denied)]
+    [InlineData("", 405, "the server does not allow this method")]
+    public void New_Pods_for_another_reason_are_no_risk(string parameter, int code, string text)
+    {
+        Refuse(Resize, code, text);
+        Assert.DoesNotContain("permission is missing", Question($"{Update} {parameter}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Permission_that_is_denied_only_during_the_update_is_a_warning()
+    {
+        Server.On("PATCH", Resize, static call =>
+            call.Context.Request.Query.ContainsKey("dryRun")
+                ? call.StatusAsync(200, "OK", "accepted")
+                : call.StatusAsync(403, "Forbidden", Denied)
+        );
+
+        Set.Change(static set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse(
+                """{"requests":{"memory":"8Gi"}}"""
+            )
+        );
+        StoreRevision(partition: 3);
+
+        ShellResult result = Shell.Run($"try {{ {Update} @kube -Confirm:$false -WarningAction Stop }} catch {{}}");
+
+        Assert.Matches("gets a new Pod.*alice.*locks", Assert.Single(result.Warnings));
+    }
+
     private void AssertMethodOfRestart(bool needsNewPod)
     {
         Set.Consul.Settings["SkipLeaveOnInt"] = true;

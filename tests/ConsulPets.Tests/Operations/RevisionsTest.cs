@@ -33,8 +33,7 @@ public abstract class RevisionsTest : FakeShellTest
     /// <summary>Gives the set a new template. A partition keeps it from the servers that are not named.</summary>
     protected void AddRevision(string image, string settings, params string[] servers)
     {
-        string name = $"consul-r{++revisionCount}";
-        string configMapName = $"consul-server-{revisionCount:x8}";
+        string configMapName = $"consul-server-{revisionCount + 1:x8}";
         Put("configmaps", configMapName, new() { ["data"] = new JsonObject { ["server.json"] = settings } });
         Set.Change(set =>
         {
@@ -43,17 +42,8 @@ public abstract class RevisionsTest : FakeShellTest
             pod["volumes"] = JsonNode.Parse(
                 $$$"""[{"name":"config","configMap":{"name":"{{{configMapName}}}"}},{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]"""
             );
-            set["spec"]!["updateStrategy"] = JsonNode.Parse(
-                $$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{3 - servers.Length}}}}}"""
-            );
-            set["status"]!["updateRevision"] = name;
-            set["status"]!["observedGeneration"] = 100;
         });
-        JsonObject data = new()
-        {
-            ["spec"] = new JsonObject { ["template"] = Set.Workload["spec"]!["template"]!.DeepClone() },
-        };
-        Put("controllerrevisions", name, new() { ["revision"] = revisionCount, ["data"] = data });
+        string name = StoreRevision(partition: 3 - servers.Length);
         foreach (string server in servers)
         {
             Set.Cluster.Change("default", "pods", server, pod =>
@@ -66,6 +56,26 @@ public abstract class RevisionsTest : FakeShellTest
                 consul.Members[index] = consul.Members[index] with { Build = image.Split(':')[1] }
             );
         }
+    }
+
+    /// <summary>Makes the template the newest revision, as the controller does, and returns its name.</summary>
+    protected string StoreRevision(int partition)
+    {
+        string name = $"consul-r{++revisionCount}";
+        Set.Change(set =>
+        {
+            set["spec"]!["updateStrategy"] = JsonNode.Parse(
+                $$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{partition}}}}}"""
+            );
+            set["status"]!["updateRevision"] = name;
+            set["status"]!["observedGeneration"] = 100;
+        });
+        JsonObject data = new()
+        {
+            ["spec"] = new JsonObject { ["template"] = Set.Workload["spec"]!["template"]!.DeepClone() },
+        };
+        Put("controllerrevisions", name, new() { ["revision"] = revisionCount, ["data"] = data });
+        return name;
     }
 
     protected void AddGossipKey()

@@ -110,7 +110,12 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         }
         catch (ConsulPetsException exception) when (IsObstacle(exception, pod))
         {
-            var update = new ServerUpdate([]) { PodObstacle = FailedSteps.FormatReason(exception.Message) };
+            bool isDenied = exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.ConsulPermissionDenied;
+            var update = new ServerUpdate([])
+            {
+                PodObstacle = FailedSteps.FormatReason(exception.Message),
+                Denial = isDenied ? exception.Message : null,
+            };
             changesByUid[pod.Uid] = (pod, new PodChange(update));
         }
         catch (ConsulPetsException exception) when (IsAboutServer(exception))

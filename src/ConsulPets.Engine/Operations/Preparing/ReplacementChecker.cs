@@ -2,7 +2,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Checks what a server can lose with its Pod: its place in a topology spread, and added resources.</summary>
+/// <summary>
+/// Checks what a server can lose with its Pod: its place in a topology spread, added resources, and locks.
+/// </summary>
 internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutContext subject)
 {
     private readonly ResizedPodChecker resizedPodChecker = new(cluster, subject);
@@ -38,7 +40,8 @@ internal sealed class ReplacementChecker(ClusterConnection cluster, RolloutConte
             || deletedPods.Contains(pod)
             || (view.FindUpdate(pod) is { } update && update.Requires(UpdateMethod.Resources))
         );
-        return spread.Merge(await resizedPodChecker.CheckAsync(changedPods, cancellationToken));
+        RolloutFinding resources = await resizedPodChecker.CheckAsync(changedPods, cancellationToken);
+        return spread.Merge(resources).Merge(FailedSteps.CheckPermissions(view, deletedPods));
     }
 
     /// <summary>

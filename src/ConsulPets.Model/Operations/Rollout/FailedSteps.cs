@@ -5,20 +5,18 @@ namespace ConsulPets.Operations;
 /// <param name="Server">The server that takes it. Null for all that would reload or restart.</param>
 internal sealed record Fallback(UpdateMethod Method, string Reason, string? Server = null)
 {
-    /// <summary>
-    /// Whether something is wrong. A missing permission must not stop a script that used to get new Pods.
-    /// </summary>
-    public bool IsWarning { get; init; }
+    /// <summary>What a new Pod can cost, compared with a change inside the Pod.</summary>
+    public const string NewPodRisk = "Clients that hold locks through a server can lose them when it gets a new Pod.";
 
     public override string ToString()
     {
-        if (Server is not null)
+        if (Method != UpdateMethod.NewPod)
         {
-            return $"{Server} gets a new Pod, because {Reason}.";
+            return $"The remaining servers restart, because {Reason}.";
         }
 
-        string action = Method == UpdateMethod.NewPod ? "get new Pods" : "restart";
-        return $"The remaining servers {action}, because {Reason}.";
+        string action = Server is null ? "The remaining servers get new Pods" : $"{Server} gets a new Pod";
+        return $"{action}, because {Reason}. {NewPodRisk}";
     }
 }
 
@@ -80,7 +78,7 @@ internal static class FailedSteps
             // The signal can have arrived, and a repetition would stop the server again. A failed request says nothing
             // about the other servers.
             string? server = error == ErrorId.PodCommandFailed ? step.Target : null;
-            return new Fallback(UpdateMethod.NewPod, reason, server) { IsWarning = true };
+            return new Fallback(UpdateMethod.NewPod, reason, server);
         }
 
         if (step.Kind == OperationStepKind.PauseCleanup && IsObstacle(error))
@@ -100,6 +98,24 @@ internal static class FailedSteps
 
         bool needsNewPod = IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected;
         return needsNewPod ? new Fallback(UpdateMethod.NewPod, reason, step.Target) : null;
+    }
+
+    /// <summary>Returns the risk of a plan in which servers get new Pods only for lack of a permission.</summary>
+    public static RolloutFinding CheckPermissions(OperationView view, IEnumerable<ObservedPod> deletedPods)
+    {
+        ObservedPod[] pods = [.. deletedPods.Where(pod => view.FindUpdate(pod) is { Denial: not null })];
+        if (pods.Length == 0 || !view.Operation.InPlace)
+        {
+            return RolloutFinding.None;
+        }
+
+        string names = Phrases.List([.. pods.Select(static pod => pod.Name)]);
+        string denial = view.FindUpdate(pods[0])!.Denial!;
+        string risk =
+            $"A permission is missing, so these servers get new Pods: {names}. "
+            + $"{Phrases.EndWithPeriod(denial)} {Fallback.NewPodRisk} "
+            + "To keep the Pods, get the permission first.";
+        return new RolloutFinding { Risks = [risk] };
     }
 
     /// <summary>Refuses to start an operation whose change a dry run has rejected.</summary>

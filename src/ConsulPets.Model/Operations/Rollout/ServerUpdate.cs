@@ -40,6 +40,9 @@ internal sealed record ServerUpdate(IReadOnlyList<UpdateRequirement> Requirement
     /// <summary>Why the Pod cannot change at all while it runs. Null if a dry run has succeeded.</summary>
     public string? PodObstacle { get; init; }
 
+    /// <summary>The error behind <see cref="PodObstacle"/> if it is a missing permission. Otherwise, null.</summary>
+    public string? Denial { get; init; }
+
     /// <summary>A sentence that says why the server must not get the change with any method. Null if it can.</summary>
     public string? Rejection { get; init; }
 
