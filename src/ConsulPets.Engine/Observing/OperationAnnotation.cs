@@ -22,13 +22,6 @@ internal static class OperationAnnotation
 
     public static string Write<T>(T state) => JsonSerializer.Serialize(state, SerializerOptions);
 
-    public static string Write(OperationState state)
-    {
-        JsonObject fields = JsonSerializer.SerializeToNode(state, SerializerOptions)!.AsObject();
-        LegacyState.AddLegacyFields(fields);
-        return fields.ToJsonString();
-    }
-
     /// <param name="target">The workload as <c>namespace/name</c>, for the error.</param>
     /// <returns>The state; null if no operation is in progress.</returns>
     public static OperationState? Read(

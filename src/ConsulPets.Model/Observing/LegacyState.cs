@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Translates between <see cref="OperationState"/> and what versions before 0.7 store. No other code knows their forms.
+/// Reads what earlier versions store into an <see cref="OperationState"/>. No other code knows their forms.
 /// </summary>
 internal static class LegacyState
 {
@@ -71,25 +71,6 @@ internal static class LegacyState
         else if (runId.EndsWith(RollbackSuffix, StringComparison.Ordinal))
         {
             state["purpose"] = nameof(RunPurpose.TakeBack);
-        }
-    }
-
-    /// <summary>Adds what an earlier version needs to complete the operation.</summary>
-    public static void AddLegacyFields(JsonObject state)
-    {
-        if (state["replaced"] is JsonObject replacedState)
-        {
-            AddLegacyFields(replacedState);
-        }
-
-        foreach ((string legacyName, string currentName) in OriginalSettingNames)
-        {
-            state[legacyName] = state["borrowed"]![currentName]!.DeepClone();
-        }
-
-        if ($"{state["purpose"]}" == nameof(RunPurpose.Protection))
-        {
-            state["run"] = $"{ProtectionPrefix}{state["run"]}";
         }
     }
 

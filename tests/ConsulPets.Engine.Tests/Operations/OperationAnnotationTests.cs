@@ -64,23 +64,36 @@ public class OperationAnnotationTests
     }
 
     [Fact]
-    public void Version_0_6_keeps_the_purpose_and_what_is_borrowed_although_it_drops_unknown_fields()
+    public void State_is_stored_only_in_its_current_form()
     {
-        OperationState state = State with { OriginalSettings = new(true, 99, true, true) };
-        JsonObject stored = JsonNode
-            .Parse(OperationAnnotation.Write(state with { ReplacedOperation = state }))!
-            .AsObject();
-        foreach (string unknown in (string[])["borrowed", "purpose", "turns", "harmed"])
-        {
-            Assert.True(stored.Remove(unknown) && stored["replaced"]!.AsObject().Remove(unknown));
-        }
+        JsonNode stored = JsonNode.Parse(OperationAnnotation.Write(State))!;
 
-        OperationState read = OperationAnnotation.TryRead<OperationState>(stored.ToJsonString())!;
+        Assert.Equal("run", $"{stored["run"]}");
+        Assert.DoesNotContain(stored.AsObject(), static field =>
+            field.Key.StartsWith("restore", StringComparison.Ordinal)
+        );
+    }
 
-        Assert.Equal("protect-run 99 true", $"{stored["run"]} {stored["restorePartition"]} {stored["restoreCleanup"]}");
-        Assert.All([read, read.ReplacedOperation!], copy =>
+    // Versions 0.7 to 0.10 store both forms.
+    [Theory]
+    [InlineData("")]
+    [InlineData(
+        """
+            "purpose":"Protection","borrowed":{"onDelete":true,"partition":99,"cleanupDeadServers":true,"upgradeMigration":true},
+            """
+    )]
+    public void Purpose_and_borrowed_settings_of_version_0_6_are_read(string currentFields)
+    {
+        string fields = $$"""
+            {{currentFields}} "kind":"Update","run":"protect-run","written":{"replicas":3},
+            "restoreOnDelete":true,"restorePartition":99,"restoreCleanup":true,"restoreMigration":true
+            """;
+
+        OperationState read = OperationAnnotation.TryRead<OperationState>($"{{{fields},\"replaced\":{{{fields}}}}}")!;
+
+        Assert.All([read, read.ReplacedOperation!], static copy =>
             Assert.Equal(
-                (state.Run, state.Purpose, state.OriginalSettings),
+                ("run", RunPurpose.Protection, new OriginalSettings(true, 99, true, true)),
                 (copy.Run, copy.Purpose, copy.OriginalSettings)
             )
         );
