@@ -5,8 +5,9 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Backups;
 
 /// <summary>
-/// The manifest of a set without secrets, which each run uploads beside its backup. It is in a ConfigMap, because the
-/// Pods of the runs have no access to the API server.
+/// The manifest of a set without its Secrets, which each run uploads beside its backup. It is in a ConfigMap, because
+/// the Pods of the runs have no access to the API server. A secret that the set has in plain text stays in the
+/// manifest, because the rebuilt set needs it.
 /// </summary>
 internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -26,12 +27,17 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     {
         try
         {
-            string text = await ExportAsync(cancellationToken);
+            PetSetExport export = await ExportAsync(cancellationToken);
+            if (export.DescribePlaintextSecret() is { } problem)
+            {
+                cluster.OnInformation?.Invoke($"{problem} The manifest that is uploaded with each backup has it too.");
+            }
+
             JsonObject configMap = BackupManifest.BuildObject(
                 KubernetesResource.ConfigMaps,
                 workload,
                 "data",
-                new JsonObject { [FileName] = text }
+                new JsonObject { [FileName] = Render(export) }
             );
             configMap["metadata"]!["name"] = name;
             configMap["metadata"]!["ownerReferences"] = new JsonArray(
@@ -79,7 +85,7 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             return;
         }
 
-        string text = await ExportAsync(cancellationToken);
+        string text = Render(await ExportAsync(cancellationToken));
         if (text != configMap.Value.Text("data", FileName))
         {
             var patch = new JsonObject { ["data"] = new JsonObject { [FileName] = text } };
@@ -123,11 +129,11 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         // Only a Secret says whether gossip is encrypted, and the account need not be able to read it.
         string? storedText = (await configMapTask)?.Text("data", FileName);
         return storedText is not null
-            && storedText != Render(workload, objects, encryptsGossip: true)
-            && storedText != Render(workload, objects, encryptsGossip: false);
+            && storedText != Render(CreateExport(workload, objects, encryptsGossip: true))
+            && storedText != Render(CreateExport(workload, objects, encryptsGossip: false));
     }
 
-    private async Task<string> ExportAsync(CancellationToken cancellationToken)
+    private async Task<PetSetExport> ExportAsync(CancellationToken cancellationToken)
     {
         ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
@@ -144,10 +150,14 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             )
             : null;
         bool encryptsGossip = secret is null || SecretData.ParseConfiguration(secret.Value)["encrypt"] is not null;
-        return Render(currentWorkload, objects, encryptsGossip);
+        return CreateExport(currentWorkload, objects, encryptsGossip);
     }
 
-    private static string Render(ObservedWorkload currentWorkload, PetSetObjects objects, bool encryptsGossip)
+    private static PetSetExport CreateExport(
+        ObservedWorkload currentWorkload,
+        PetSetObjects objects,
+        bool encryptsGossip
+    )
     {
         var export = PetSetExport.Create(objects, withSecrets: false);
         if (HasGeneratedSecrets(currentWorkload, objects))
@@ -158,8 +168,11 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             );
         }
 
-        return ExportedFile.CreateFiles([export], ManifestLayout.File)[0].Text;
+        return export;
     }
+
+    private static string Render(PetSetExport export) =>
+        ExportedFile.CreateFiles([export], ManifestLayout.File)[0].Text;
 
     // A secondary datacenter needs the keys of its primary, so its manifest only names the Secrets.
     private static bool HasGeneratedSecrets(ObservedWorkload currentWorkload, PetSetObjects objects) =>

@@ -49,6 +49,11 @@ internal sealed class ExistingSet
 
     public bool HasNoVolume => BootstrapRules.HasNoVolume(observation);
 
+    public JsonElement WorkloadJson => objects.Workload.Json;
+
+    /// <summary>The configuration file of the servers. Null if the module does not manage it.</summary>
+    public string? Settings => ExpectedObjects.FindServerConfigMap(objects)?.Json.Text("data", ServerConfigMaps.File);
+
     public bool HasAssignedUser => objects.Workload.Json.PodSpec().Find("securityContext", "runAsUser") is null;
 
     public static async Task<ExistingSet> ReadAsync(

@@ -47,7 +47,13 @@ internal sealed partial class PetSetCreator
         var request = new CreationRequest(specification, parameters, manifest, options, policyVersion, existingSet);
 
         IReadOnlyList<ManifestObject> objects = [];
-        if (manifest is not null)
+        if (manifest is null)
+        {
+            // A manifest is not checked, because it can be the only copy of a lost set.
+            SecretRefusals.CheckSettings(specification.ServerConfigJson, existingSet?.Settings, specification.Name);
+            SecretRefusals.CheckAnnotations(specification.Template, existingSet?.WorkloadJson);
+        }
+        else
         {
             await resolver.AdaptUserAsync(manifest, existingSet, cancellationToken);
             objects = await resolver.ResolveObjectsAsync(manifest, policyVersion, cancellationToken);

@@ -11,14 +11,6 @@ internal sealed record PetSetExport(
     IReadOnlyList<string> Warnings
 )
 {
-    /// <summary>
-    /// A note for each object with a secret that the export does not refuse, such as a password in a URL.
-    /// </summary>
-    public IReadOnlyList<string> PlainSecrets { get; init; } = [];
-
-    /// <exception cref="ConsulPetsException">
-    /// ManifestContainsSecret, if an object other than a Secret contains a secret value.
-    /// </exception>
     public static PetSetExport Create(PetSetObjects set, bool withSecrets)
     {
         LiveObject[] exportedObjects = [.. set.Objects.Where(item => withSecrets || item.Resource.Kind != "Secret")];
@@ -26,44 +18,26 @@ internal sealed record PetSetExport(
         [
             .. exportedObjects.Select(static item => ObjectNormalizer.Normalize(item.Resource, item.Json)),
         ];
-        List<string> secretNotes = withSecrets ? [] : CheckPlaintextSecrets(set, objects);
         IEnumerable<string> exportedSecrets = exportedObjects
             .Where(static item => item.Resource.Kind == "Secret")
             .Select(static item => item.Name);
         string[] missingSecrets = [.. set.Secrets.Except(exportedSecrets)];
         List<string> warnings = CheckNamespaceReferences(objects, set.Workload.Json.Namespace());
-        return new PetSetExport(objects, missingSecrets, warnings) { PlainSecrets = secretNotes };
+        return new PetSetExport(objects, missingSecrets, warnings);
     }
 
-    // Throws for a secret that must not be exported, and returns notes about the other secrets.
-    private static List<string> CheckPlaintextSecrets(PetSetObjects set, JsonObject[] objects)
+    /// <summary>Returns a sentence about the first secret outside a Secret. Null if there is none.</summary>
+    public string? DescribePlaintextSecret()
     {
-        var notes = new List<string>();
-        foreach (JsonObject item in objects)
+        foreach (JsonObject item in Objects)
         {
-            FoundSecret[] secrets = [.. PlaintextSecrets.Find(item)];
-            if (PlaintextSecrets.FindRefusedName(secrets) is { } setting)
+            if (PlaintextSecrets.Find(item).FirstOrDefault() is { } secret)
             {
-                throw new ConsulPetsException(
-                    ErrorId.ManifestContainsSecret,
-                    $"The {item["kind"]} '{item["metadata"]!["name"]}' contains the secret value '{setting}' in "
-                        + "plain text, and the export would show it.",
-                    "Move the value to a Secret. To export it anyway, add -IncludeSecret.",
-                    set.Workload.Name
-                );
-            }
-
-            if (secrets.Length > 0)
-            {
-                string names = Phrases.List([.. secrets.Select(static secret => $"{secret}").Distinct()]);
-                notes.Add(
-                    $"The {item["kind"]} '{item["metadata"]!["name"]}' contains {names} in plain text. "
-                        + "Remove it before you commit or share the export."
-                );
+                return $"The {item["kind"]} '{item.Name()}' contains {secret} in plain text.";
             }
         }
 
-        return notes;
+        return null;
     }
 
     private static List<string> CheckNamespaceReferences(JsonObject[] objects, string namespaceName)

@@ -24,6 +24,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     )
     {
         JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
+        SecretRefusals.CheckAnnotations(change, workloadJson);
         JsonObject template = CopyTemplate(workloadJson);
         (string OldName, string NewName)? mapNames = null;
         JsonObject? configMap = null;
@@ -411,17 +412,15 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
             if (PetSetLabels.IsManagedByModule(map) && map.Find("data", ServerConfigMaps.File) is not null)
             {
-                ExpectedObjects.CheckSettings(
-                    workload,
-                    map.Text("data", ServerConfigMaps.File),
-                    serverConfig,
-                    cluster.OnPlanNote
-                );
+                string storedSettings = map.Text("data", ServerConfigMaps.File);
+                SecretRefusals.CheckSettings(serverConfig, storedSettings, workload.Name);
+                ExpectedObjects.CheckSettings(workload, storedSettings, serverConfig, cluster.OnPlanNote);
                 JsonObject newMap = ServerConfigMaps.Change(map, workload, serverConfig);
                 return (name, newMap.Name(), newMap);
             }
         }
 
+        SecretRefusals.CheckUnmanagedSettings(serverConfig);
         ExpectedObjects.CheckSettings(workload, "{}", serverConfig, onPlanNote: null);
         throw new ConsulPetsException(
             ErrorId.ServerConfigNotManaged,

@@ -63,6 +63,14 @@ internal sealed record PodSetting(
         "server.extraLabels",
         "label"
     );
+    public static readonly PodSetting Annotation = new(
+        "Annotation",
+        "metadata",
+        "annotations",
+        PodValueKind.Entries,
+        "server.annotations",
+        "annotation"
+    );
     public static readonly PodSetting TopologySpread = new(
         "TopologySpread",
         "spec",
@@ -80,7 +88,7 @@ internal sealed record PodSetting(
         new("Toleration", "spec", "tolerations", PodValueKind.Json, "server.tolerations", "tolerations"),
         TopologySpread,
         Label,
-        new("Annotation", "metadata", "annotations", PodValueKind.Entries, "server.annotations", "annotation"),
+        Annotation,
         new(
             "PriorityClass",
             "spec",

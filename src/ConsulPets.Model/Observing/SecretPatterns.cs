@@ -5,13 +5,10 @@ namespace ConsulPets.Observing;
 /// <param name="Name">
 /// Its setting, variable, or option. Null if only its form shows it, as for a password in a URL.
 /// </param>
-/// <param name="IsAssigned">Whether a colon or an equal sign follows the name.</param>
-internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned = false)
+internal sealed record FoundSecret(string? Name, string Value)
 {
     /// <summary>Whether it is only Base64, which can also be a certificate or a checksum.</summary>
     public bool IsGuess { get; init; }
-
-    public bool IsVariable { get; init; }
 
     public override string ToString() => Name is null ? "a password or a key" : $"the secret '{Name}'";
 }
@@ -50,6 +47,9 @@ internal static partial class SecretPatterns
 
     /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
     public static bool IsHarmless(string value) => HarmlessValuePattern().IsMatch(value);
+
+    /// <summary>Returns whether a value only says where a program gets the secret.</summary>
+    public static bool IsReference(string value) => ReferencePattern().IsMatch(value);
 
     /// <summary>
     /// Returns whether a setting can be secret. This errs on the side of caution, for places that can do without the
@@ -93,18 +93,16 @@ internal static partial class SecretPatterns
         }
     }
 
-    // A script can read the value from a variable or a command.
-    private static bool IsCertainSecret(FoundSecret secret) =>
-        secret is { IsGuess: false, Value: [not ('$' or '`'), ..] };
+    private static bool IsCertainSecret(FoundSecret secret) => !secret.IsGuess && !IsReference(secret.Value);
 
     private static string Replace(string text, Func<FoundSecret, string> replacement)
     {
-        text = SecretFormatPattern().Replace(text, match => ReplaceValue(match, name: null, isAssigned: false));
+        text = SecretFormatPattern().Replace(text, match => ReplaceValue(match, name: null));
         text = TokensBlockPattern().Replace(text, ReplaceTokensBlock);
         return SettingPattern().Replace(text, ReplaceSetting);
 
         string ReplaceTokensBlock(Match block) =>
-            AssignmentPattern().Replace(block.Value, match => ReplaceValue(match, "tokens", isAssigned: true));
+            AssignmentPattern().Replace(block.Value, match => ReplaceValue(match, "tokens"));
 
         string ReplaceSetting(Match match)
         {
@@ -117,16 +115,13 @@ internal static partial class SecretPatterns
             }
 
             string name = text[nameStart..(suffix.Index + suffix.Length)];
-            string textBeforeValue = text[suffix.Index..match.Groups["value"].Index];
-            return ReplaceValue(match, name, isAssigned: textBeforeValue.IndexOfAny(['=', ':']) >= 0);
+            return ReplaceValue(match, name);
         }
 
-        string ReplaceValue(Match match, string? name, bool isAssigned)
+        string ReplaceValue(Match match, string? name)
         {
             bool isGuess = match.Groups["guess"].Success;
-            return ReplaceUnlessHarmless(match, value =>
-                replacement(new(name, value, isAssigned) { IsGuess = isGuess })
-            );
+            return ReplaceUnlessHarmless(match, value => replacement(new(name, value) { IsGuess = isGuess }));
         }
     }
 
@@ -167,11 +162,16 @@ internal static partial class SecretPatterns
     )]
     private static partial Regex HarmlessValuePattern();
 
+    // A variable or a command of a shell, a placeholder of Go, Envoy, or Datadog, or a path.
+    [GeneratedRegex(@"\A(Bearer |Basic )?([$`]|\{\{|%.+%\z|ENC\[|\.\.?/|/[a-z]{3,}(/|\z))", Options)]
+    private static partial Regex ReferencePattern();
+
     // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.
     // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the
     // start of a line, or with a digit.
     [GeneratedRegex(
-        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-)(?!>[ "'\\]){{Bare}}"""
+        $$"""(?<name>{{Name}})(?<!-no-password)"""
+            + $$"""(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-)(?!>[ "'\\]){{Bare}}"""
             + $$"""|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
             + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
             + $$"""|(?=:)(?<=^(\S{1,40}Z)?[ \t-]{0,128}[\w.-]{0,128}pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
@@ -182,18 +182,19 @@ internal static partial class SecretPatterns
     private static partial Regex SettingPattern();
 
     // The short names of tokens, such as "agent", are secrets only inside acl.tokens.
-    [GeneratedRegex("""tokens\\*"?(?>\s*)[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
+    [GeneratedRegex("""[Tt]okens\\*"?(?>\s*)[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
     private static partial Regex TokensBlockPattern();
 
     [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
     private static partial Regex AssignmentPattern();
 
-    // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such
-    // as a license.
+    // Private keys, passwords in URLs and for curl, credentials in a list of headers, JSON Web Tokens, Vault's tokens,
+    // gossip keys, and long Base64 such as a license.
     [GeneratedRegex(
         @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)"
             + @"|://[^\s/:@""]*:(?<value>[^\s/""]+)@"
             + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)"""
+            + """|[Vv]alue\\{0,16}"? ?[:=] ?\\{0,16}"(Bearer|Basic) (?<value>[^\s"\\]{6,})(?=\\{0,16}")"""
             + """|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
             + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<guess>)"
             + "(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",

@@ -71,6 +71,21 @@ public class DestinationTests : FakeClusterTest
         );
     }
 
+    [Theory]
+    [InlineData("-encrypt=s3cret")]
+    [InlineData("-x=http://bob:s3cret@host/")]
+    public async Task Manifest_for_a_rebuild_keeps_a_secret_that_the_set_has_in_plain_text(string argument)
+    {
+        Lab.Set.Change(set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-server", argument)
+        );
+
+        await EnableAsync(Given);
+
+        JsonObject? map = Lab.Set.Cluster.Find("default", "configmaps", StoredManifest.GetName("consul"));
+        Assert.Contains(argument, $"{map?["data"]!["manifest.yaml"]}", StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Destination_stays_after_an_update_and_after_other_settings()
     {

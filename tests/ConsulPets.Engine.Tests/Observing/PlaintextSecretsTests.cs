@@ -20,7 +20,7 @@ public class PlaintextSecretsTests
     public void Secrets_are_found_in_configuration(string text, string? setting) =>
         Assert.Equal(
             setting,
-            Refused(
+            FindName(
                 new JsonObject
                 {
                     ["kind"] = "ConfigMap",
@@ -46,7 +46,7 @@ public class PlaintextSecretsTests
     public void Secrets_are_found_in_containers(string container, string? setting) =>
         Assert.Equal(
             setting,
-            Refused(
+            FindName(
                 new JsonObject
                 {
                     ["kind"] = "StatefulSet",
@@ -66,12 +66,10 @@ public class PlaintextSecretsTests
     [InlineData("""{"checks":[{"http":"http://bob:s3cret@localhost/"}]}""")]
     [InlineData("""{"checks":[{"args":["env","CONSUL_HTTP_TOKEN=s3cret","probe"]}]}""")]
     [InlineData("""{"checks":[{"args":["probe","-token","s3cret"]}]}""")]
-    public void Secret_that_released_scripts_can_pass_is_accepted_but_reaches_no_Pod(string settings)
+    public void Secret_that_a_set_has_stored_reaches_no_Pod(string settings)
     {
         JsonObject map = new() { ["data"] = new JsonObject { ["server.json"] = settings } };
 
-        Assert.Empty(ServerConfiguration.Check(settings, image: null));
-        Assert.Null(Refused(map));
         Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.Find(map)).Value.Split(' ')[^1]);
         Assert.NotNull(SettingsOverlay.Compute([], JsonNode.Parse(settings)!.AsObject()).UnsupportedSetting);
         Assert.DoesNotContain(
@@ -106,5 +104,5 @@ public class PlaintextSecretsTests
             )
         );
 
-    private static string? Refused(JsonObject item) => PlaintextSecrets.FindRefusedName(PlaintextSecrets.Find(item));
+    private static string? FindName(JsonObject item) => PlaintextSecrets.Find(item).FirstOrDefault()?.Name;
 }

@@ -109,9 +109,10 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("", false)]
-    [InlineData("-GitOps", true)]
-    public void Password_in_a_URL_causes_a_warning_only_in_an_export_for_Git(string parameter, bool warns)
+    [InlineData("")]
+    [InlineData("-GitOps")]
+    [InlineData("-Path $folder/one.yaml")]
+    public void Export_with_a_password_in_a_URL_is_refused(string parameter)
     {
         Set.Change(static set =>
             set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray(
@@ -120,11 +121,10 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
                 "-x=http://me:pw@host/"
             )
         );
-        ShellResult result = Shell.Ok($"Export-ConsulPetSet consul @kube {parameter}");
-        Assert.Equal(
-            warns,
-            result.Warnings.Any(static warning => warning.Contains("in plain text", StringComparison.Ordinal))
-        );
+        ShellResult result = Shell.Run($"Export-ConsulPetSet consul @kube {parameter}");
+        Assert.Equal("ManifestContainsSecret", result.ErrorId);
+        Assert.Empty(result.Output);
+        Assert.Empty(Files);
     }
 
     private static JsonObject Service(string name) =>

@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Manifests;
 internal static class PetSetManifest
 {
     /// <summary>Checks values that Kubernetes would accept although no server can start with them.</summary>
-    /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid, ServerConfigSecret.</exception>
+    /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid.</exception>
     public static (IReadOnlyList<string> Warnings, IReadOnlyList<string> PlanNotes) Check(
         PetSetSpecification specification
     )

@@ -17,7 +17,7 @@ internal static class ServerConfiguration
 
     /// <summary>Checks the value of -ServerConfig.</summary>
     /// <returns>Warnings about settings that only other versions of Consul can know.</returns>
-    /// <exception cref="ConsulPetsException">ServerConfigInvalid, ServerConfigSecret.</exception>
+    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public static IReadOnlyList<string> Check(string settings, string? image)
     {
         JsonObject configuration = ServerConfigText.Parse(settings);
@@ -43,22 +43,6 @@ internal static class ServerConfiguration
             );
         }
 
-        JsonObject acl = AsBlock(configuration[FindKey(configuration, "acl") ?? "acl"]) ?? [];
-        string? secret = FindKey(acl, "tokens") is null
-            ? PlaintextSecrets.FindRefusedName(FindSecrets(settings))
-            : "acl.tokens";
-        if (secret is not null)
-        {
-            throw new ConsulPetsException(
-                ErrorId.ServerConfigSecret,
-                $"-ServerConfig cannot set '{secret}': the value is secret, "
-                    + "and many users can read the ConfigMap with the configuration.",
-                "Remove it from -ServerConfig. To store generated secrets in a Secret, "
-                    + "use New-ConsulPetSet with -GossipEncryption or -Acl.",
-                "ServerConfig"
-            );
-        }
-
         var warnings = new List<string>();
         foreach ((string problem, string? correction) in ServerConfigKeys.Check(configuration))
         {
@@ -80,9 +64,6 @@ internal static class ServerConfiguration
 
         return warnings;
     }
-
-    public static IReadOnlyList<FoundSecret> FindSecrets(string settings) =>
-        SecretPatterns.Find(ServerConfigText.Parse(settings).ToJsonString(JsonObjects.Readable));
 
     public static string ReadDatacenter(string text) => TryParse(text)?["datacenter"]?.ToString() ?? "dc1";
 

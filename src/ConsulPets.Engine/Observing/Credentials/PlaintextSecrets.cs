@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
@@ -8,7 +7,7 @@ namespace ConsulPets.Engine.Observing;
 /// Finds what <see cref="SecretPatterns"/> recognizes outside Secrets: in ConfigMaps, commands, arguments, and
 /// environment variables.
 /// </summary>
-internal static partial class PlaintextSecrets
+internal static class PlaintextSecrets
 {
     public static IEnumerable<FoundSecret> Find(JsonObject item) =>
         (string?)item["kind"] == "Secret"
@@ -18,28 +17,12 @@ internal static partial class PlaintextSecrets
                 .SelectMany(SecretPatterns.Find)
                 .Concat(FindInVariables(item));
 
-    /// <summary>
-    /// Returns the name of the first secret that commands refuse: a gossip key, a token, or a password that has its own
-    /// setting or variable.
-    /// </summary>
-    public static string? FindRefusedName(IEnumerable<FoundSecret> secrets) => secrets.FirstOrDefault(IsRefused)?.Name;
-
     /// <summary>Returns whether a value in a manifest is or contains a secret.</summary>
     public static bool IsSecret(string path, JsonNode value)
     {
         string fieldName = path[(path.LastIndexOfAny(['.', '\'']) + 1)..];
         string assignment = $"{fieldName}={value.ToJsonString()}";
         return GetStrings(value).Prepend(assignment).SelectMany(SecretPatterns.Find).Any();
-    }
-
-    private static bool IsRefused(FoundSecret secret)
-    {
-        if (secret.IsVariable)
-        {
-            return RefusedVariableRegex().IsMatch(secret.Name!);
-        }
-
-        return secret.Name == "encrypt" || (secret.IsAssigned && RefusedNameRegex().IsMatch(secret.Name!));
     }
 
     private static IEnumerable<string> GetStrings(JsonNode? node) =>
@@ -59,13 +42,15 @@ internal static partial class PlaintextSecrets
         {
             string name = $"{variable["name"]}";
             string value = $"{variable["value"]}";
+
+            // As the name of a variable, SECRET is not ambiguous: a variable names a Secret with valueFrom.
             bool hasSecretName =
-                RefusedVariableRegex().IsMatch(name)
+                name.EndsWith("SECRET", StringComparison.OrdinalIgnoreCase)
                 || (SecretPatterns.IsSecretName(name) && !SecretPatterns.IsAmbiguous(name));
-            bool isLiteral = value.Length > 0 && value[0] is not ('$' or '/');
+            bool isLiteral = !value.StartsWith('/') && !SecretPatterns.IsReference(value);
             if (hasSecretName && isLiteral && !SecretPatterns.IsHarmless(value))
             {
-                yield return new FoundSecret(name, value) { IsVariable = true };
+                yield return new FoundSecret(name, value);
             }
         }
     }
@@ -81,18 +66,4 @@ internal static partial class PlaintextSecrets
 
     private static IEnumerable<JsonObject> GetContainers(JsonObject item) =>
         item.ObjectsAt("spec.template.spec.containers[]").Concat(item.ObjectsAt("spec.template.spec.initContainers[]"));
-
-    // Released scripts pass other secrets, such as the header of a watch, so these two lists cannot grow.
-    [GeneratedRegex(
-        "^(?i:encrypt|tokens?|password|secret_id|client_secret|secret_access_key|private_key"
-            + "|acl_((master|agent_master|agent|replication)_)?token)$",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
-    )]
-    private static partial Regex RefusedNameRegex();
-
-    [GeneratedRegex(
-        "(TOKEN|PASSWORD|GOSSIP_KEY|ENCRYPTION_KEY|SECRET)$",
-        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
-    )]
-    private static partial Regex RefusedVariableRegex();
 }

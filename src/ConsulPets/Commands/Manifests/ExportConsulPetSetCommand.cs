@@ -34,27 +34,21 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
     {
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);
         var export = PetSetExport.Create(objects, IncludeSecret);
+        if (!IncludeSecret && export.DescribePlaintextSecret() is { } problem)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ManifestContainsSecret,
+                $"{problem} The export would show it.",
+                "Move the value to a Secret. To export it anyway, add -IncludeSecret. "
+                    + "For how to move a setting of Consul, run: Get-Help Update-ConsulPetSet -Examples",
+                set.Name
+            );
+        }
+
         if (GitOps)
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(set, StopToken);
             export = export.ForGitOps(set, objects, pods);
-        }
-        foreach (string note in export.PlainSecrets)
-        {
-            // A private export does no harm, so it must not stop a script. A line for the host would end up among the
-            // manifests on the standard output.
-            if (GitOps)
-            {
-                Warn(note);
-            }
-            else if (ParameterSetName == FileSet)
-            {
-                Notify(note);
-            }
-            else
-            {
-                LogVerbose(note);
-            }
         }
 
         foreach (string note in export.Warnings)
