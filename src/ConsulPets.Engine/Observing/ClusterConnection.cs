@@ -22,9 +22,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Receives a part of the result, which the user sees and which does not stop a script.</summary>
     public Action<string>? OnInformation { get; init; }
 
-    /// <summary>
-    /// Receives what belongs in the plan and must not stop a script, for example a check that was not possible.
-    /// </summary>
+    /// <summary>Receives what belongs in the plan but is not wrong, such as a check that was not possible.</summary>
     public Action<string>? OnPlanNote { get; init; }
 
     /// <summary>Receives the reason when a check is repeated.</summary>

@@ -2,7 +2,7 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Services;
 
-/// <summary>The checks along the path from a Pod to its callers, in order. Scripts rely on these names.</summary>
+/// <summary>The checks along the path from a Pod to its callers, in order.</summary>
 internal enum ServiceCheckName
 {
     Servers,

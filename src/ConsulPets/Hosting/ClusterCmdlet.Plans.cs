@@ -25,24 +25,13 @@ public abstract partial class ClusterCmdlet
     }
 
     /// <summary>
-    /// Points out a version in place of an image. An image can have such a name, so a warning could stop a script that
-    /// works.
+    /// Warns about a version in place of an image. This is no error, because a node can have an image with such a name.
     /// </summary>
-    private protected async Task NoteBareVersionAsync(string image, string currentImage)
+    private protected async Task WarnAboutBareVersionAsync(string image, string currentImage)
     {
-        if (ImageRules.DescribeBareVersion(image, currentImage) is not { } note)
+        if (ImageRules.DescribeBareVersion(image, currentImage) is { } warning)
         {
-            return;
-        }
-
-        // A line above a plan would scroll away.
-        if (await OnPipelineThreadAsync(IsWhatIf))
-        {
-            AddPlanNote(note);
-        }
-        else
-        {
-            await InformAsync(note, isLogged: true);
+            await WarnAsync(warning);
         }
     }
 

@@ -18,21 +18,17 @@ public sealed class ImageSpellingTests : RevisionsTest
     [InlineData("Update-ConsulPetSet consul -Image 1.8.7 -WhatIf", "hashicorp/consul:1.8.7")]
     [InlineData("New-ConsulPetSet other -Image v1.22 -WhatIf", "docker.io/hashicorp/consul:1.22")]
     [InlineData("New-ConsulPetSet other -Image 1.22.7", "docker.io/hashicorp/consul:1.22.7")]
-    public void Bare_version_gets_a_note_and_stops_no_script(string command, string image) =>
-        Assert.Contains(
-            $"specify: -Image {image}",
-            Shell.Show($"{command} @kube -WarningAction Stop -ErrorAction Stop"),
-            StringComparison.Ordinal
+    public void Bare_version_causes_a_warning(string command, string image) =>
+        Assert.Contains(Shell.Ok($"{command} @kube").Warnings, warning =>
+            warning.EndsWith($"specify: -Image {image}", StringComparison.Ordinal)
         );
 
     [Fact]
     public void Test_of_an_upgrade_points_out_a_bare_version()
     {
         Server.On("POST", ".*/pods", 403, "{}");
-        Assert.Contains(
-            $"specify: -Image {New}",
-            Shell.Show("Test-ConsulUpgrade consul 1.22.7 @kube"),
-            StringComparison.Ordinal
+        Assert.Contains(Shell.Run("Test-ConsulUpgrade consul 1.22.7 @kube").Warnings, static warning =>
+            warning.EndsWith($"specify: -Image {New}", StringComparison.Ordinal)
         );
     }
 
@@ -40,11 +36,7 @@ public sealed class ImageSpellingTests : RevisionsTest
     [InlineData("10.0.0.1/consul")]
     [InlineData("1.22.7:latest")]
     public void Name_with_a_registry_or_a_tag_is_not_a_version(string image) =>
-        Assert.DoesNotContain(
-            "specify: -Image",
-            Shell.Show($"New-ConsulPetSet other @kube -Image {image} -WhatIf"),
-            StringComparison.Ordinal
-        );
+        Assert.Empty(Shell.Ok($"New-ConsulPetSet other @kube -Image {image} -WhatIf").Warnings);
 
     [Fact]
     public void Same_image_with_its_registry_is_rolled_out_only_on_request()

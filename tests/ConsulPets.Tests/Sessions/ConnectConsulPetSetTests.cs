@@ -205,11 +205,10 @@ public class ConnectConsulPetSetTests : FakeShellTest
     [Theory]
     [InlineData("CACertificate")]
     [InlineData("ClientCertificate")]
-    public void Missing_certificate_file_that_is_not_needed_is_named_without_a_warning(string parameter)
+    public void Missing_certificate_file_that_is_not_needed_causes_a_warning(string parameter)
     {
         ShellResult result = Shell.Ok($"Connect-ConsulPetSet consul @kube -{parameter} nope.pem");
-        Assert.Empty(result.Warnings);
-        Assert.Matches("nope.pem' does not exist", Shell.Host.Screen);
+        Assert.Matches("nope.pem' does not exist", Assert.Single(result.Warnings));
     }
 
     private static string Text(PSObject item, string property) =>

@@ -50,8 +50,9 @@ internal static class NewServerConfiguration
     }
 
     /// <summary>
-    /// Returns the settings of a new set without those in -ServerConfig that other parameters set. Scripts for version
-    /// 0.1 specify them. Contradictions stay, and <see cref="ServerConfiguration.Check"/> refuses them.
+    /// Returns the settings of a new set without those in -ServerConfig that other parameters set. The
+    /// configuration file of an existing server usually has them. Contradictions stay, and
+    /// <see cref="ServerConfiguration.Check"/> refuses them.
     /// </summary>
     public static SpecifiedSettings WithoutRedundantSettings(SpecifiedSettings parameters)
     {

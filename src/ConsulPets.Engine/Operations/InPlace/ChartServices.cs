@@ -73,8 +73,8 @@ internal sealed class ChartServices(ClusterConnection cluster, ObservedWorkload 
         && service.Text("spec", "internalTrafficPolicy") != "Local"
         && !ServiceSelectors.GetNormal(service).ContainsKey(ServiceLabel.Name);
 
-    // The controller of an Ingress can follow the Pods minutes late, as Azure's Application Gateway does. The roles of
-    // earlier versions cannot list Ingresses, and their updates must keep failing no requests.
+    // The controller of an Ingress can follow the Pods minutes late, as Azure's Application Gateway does. If the
+    // account cannot list Ingresses, none is assumed, because requests would otherwise fail in every such update.
     private async Task<string[]> ReadIngressBackendsAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<JsonElement> ingresses = await cluster.TryAsync("cannot list ingresses", () =>

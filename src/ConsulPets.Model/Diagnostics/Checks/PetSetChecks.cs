@@ -72,7 +72,7 @@ internal static class PetSetChecks
         ),
     ];
 
-    /// <summary>Scripts rely on these names.</summary>
+    /// <summary>The names that docs/checks.md lists.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
     /// <summary>

@@ -196,7 +196,7 @@ internal static class ImageRules
         return null;
     }
 
-    /// <summary>Returns a note if the user has specified a version instead of an image, otherwise null.</summary>
+    /// <summary>Returns a warning if the user has specified a version instead of an image, otherwise null.</summary>
     /// <param name="currentImage">The image of the set, or the default image.</param>
     public static string? DescribeBareVersion(string image, string currentImage)
     {

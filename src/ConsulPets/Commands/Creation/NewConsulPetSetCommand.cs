@@ -297,7 +297,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             ),
             IsPreview = await OnPipelineThreadAsync(IsWhatIf),
         };
-        await NoteBareVersionAsync(specification.Image, ConsulRelease.Image);
+        await WarnAboutBareVersionAsync(specification.Image, ConsulRelease.Image);
         CreationPlan plan = await planAsync(creator, choices);
         if (plan is { RunningSet: { } existingSet, Steps.Count: 0 })
         {

@@ -39,7 +39,7 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
         if (!Quiet)
         {
-            await NoteBareVersionAsync(Image, workload.Image);
+            await WarnAboutBareVersionAsync(Image, workload.Image);
         }
 
         cluster = WithProgress(cluster, $"Trying {Image} for {workload.FullName}");

@@ -144,7 +144,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 
         if (Image is not null)
         {
-            await NoteBareVersionAsync(Image, workload.Image);
+            await WarnAboutBareVersionAsync(Image, workload.Image);
         }
 
         if (change.ServerConfigJson is not null)
@@ -200,13 +200,6 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         foreach (string warning in ServerConfiguration.Check(json, image))
         {
             await WarnAsync(warning);
-        }
-
-        if (ServerConfiguration.FindSecrets(json) is [var secret, ..])
-        {
-            AddPlanNote(
-                $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
-            );
         }
     }
 

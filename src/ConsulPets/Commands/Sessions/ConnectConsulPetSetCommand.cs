@@ -44,18 +44,20 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             (newSession, observation) => OfferAsync(cluster, newSession, observation),
             StopToken
         );
-        await NoteMissingFileAsync(nameof(CACertificate), request.Tls.CAFile);
-        await NoteMissingFileAsync(nameof(ClientCertificate), request.Tls.CertificateFile);
+        await WarnAboutMissingFileAsync(nameof(CACertificate), request.Tls.CAFile);
+        await WarnAboutMissingFileAsync(nameof(ClientCertificate), request.Tls.CertificateFile);
         await WriteAsync(session.ToSession());
     }
 
-    // A connection that needs the file has failed by now. An error or a warning would stop a script that works.
-    private async Task NoteMissingFileAsync(string parameter, string? file)
+    // A connection that needs the file has failed by now, so this one works without it.
+    private async Task WarnAboutMissingFileAsync(string parameter, string? file)
     {
         if (IsBound(parameter) && !File.Exists(file))
         {
-            string note = $"The file '{file}' does not exist. This connection does not use -{parameter}.";
-            await InformAsync(note, isLogged: true);
+            await WarnAsync(
+                $"The file '{file}' does not exist, so this connection does not use -{parameter}. "
+                    + "Correct the path, or omit the parameter."
+            );
         }
     }
 
