@@ -24,8 +24,6 @@ jobs:
           - { kubernetes: '1.35', consul: '1.15.10', tests: storm }
           - { kubernetes: '1.37', consul: '1.22.7', tests: all }
           - { kubernetes: '1.37', consul: '1.22.7', tests: storm }
-          # The scripts were recorded with these versions.
-          - { kubernetes: '1.34', consul: '1.8.7', tests: scripts }
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
@@ -47,16 +45,12 @@ jobs:
           version=$(curl -fsSL --retry 3 "https://dl.k8s.io/release/stable-$KUBERNETES.txt")
           echo "CONSULPETS_KUBERNETES_VERSION=$version" | tee -a "$GITHUB_ENV"
       - name: Get the files of the official image
-        if: matrix.tests != 'scripts'
         run: |
           docker export --output "$RUNNER_TEMP/consul.tar" "$(docker create "hashicorp/consul:$CONSULPETS_CONSUL_VERSION")"
           echo "CONSULPETS_CONSUL_FILES=$RUNNER_TEMP/consul.tar" >>"$GITHUB_ENV"
-      - name: Run all tests except the scripts and those that need consul-k8s
+      - name: Run all tests except those that need consul-k8s
         if: matrix.tests == 'all'
-        run: sudo --preserve-env env "PATH=$PATH" .ci/run --filter 'FullyQualifiedName!~ScriptScenario&FullyQualifiedName!~.MeshScenario'
-      - name: Run the scripts
-        if: matrix.tests == 'scripts'
-        run: sudo --preserve-env env "PATH=$PATH" dotnet test tests/ConsulPets.Cluster.Tests -c Release --filter ScriptScenario
+        run: sudo --preserve-env env "PATH=$PATH" .ci/run --filter 'FullyQualifiedName!~.MeshScenario'
       # Each week has two new seeds: one for an open set, and one for a secured set.
       - name: Run the storm
         if: matrix.tests == 'storm'

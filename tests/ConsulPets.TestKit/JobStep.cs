@@ -19,20 +19,11 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
     /// Runs a script in a folder. The system is "GitHub", "Azure", or another one that uses -File and does not stop at
     /// errors.
     /// </summary>
-    public static Task<JobStep> RunAsync(
+    public static async Task<JobStep> RunAsync(
         string system,
         string folder,
         string script,
         params (string Name, string Value)[] environment
-    ) => RunAsync(Repository.Manifest, system, folder, script, environment);
-
-    /// <summary>Runs a script with the module that has this manifest.</summary>
-    public static async Task<JobStep> RunAsync(
-        string module,
-        string system,
-        string folder,
-        string script,
-        (string Name, string Value)[] environment
     )
     {
         string file = Path.Combine(folder, $"{Guid.NewGuid()}.ps1");
@@ -41,7 +32,7 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
             file,
             [
                 system is "GitHub" or "Azure" ? "$ErrorActionPreference = 'Stop'" : string.Empty,
-                $"Import-Module '{module}'; Set-Location '{folder}'",
+                $"Import-Module '{Repository.Manifest}'; Set-Location '{folder}'",
                 script,
                 "if (Test-Path variable:LASTEXITCODE) { exit $LASTEXITCODE }",
             ]

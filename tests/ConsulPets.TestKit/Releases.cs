@@ -14,9 +14,7 @@ public static class Releases
     ];
 
     /// <summary>The version that users upgrade from.</summary>
-    public static string Previous => PreviousOf(All, Changelog);
-
-    public static string Changelog => File.ReadAllText(Repository.PathOf("CHANGELOG.md"));
+    public static string Previous => PreviousOf(All, File.ReadAllText(Repository.PathOf("CHANGELOG.md")));
 
     /// <summary>
     /// Returns the newest version that is older than the code. Without unreleased changes, the code is the first

@@ -114,15 +114,6 @@ Save-Situation open $new -Files {
         Save-ConsulSnapshot consul -Namespace $namespace -Path (Join-Path $Folder snapshot.snap)
     }
 }
-Save-Situation scripts {
-    # The script 41-create-again-with-settings expects this setting.
-    $settings = $fast.Clone()
-    $settings.performance += @{ raft_multiplier = 1 }
-
-    # Releases differ in how they store numbers that are written in the command.
-    New-ConsulPetSet consul -Namespace $namespace @common -ServerConfig $settings `
-        -Secure -Label @{ team = 'shop'; version = 1.10; build = 007 } -Annotation @{ 'example.com/weight' = 1.0 }
-} -Files { Export-ConsulPetSet consul -Namespace $namespace -Path (Join-Path $Folder scripts.yaml) }
 Save-Situation daemonset { New-ConsulPetSet consul -Namespace $namespace -Kind DaemonSet -Image $Image -ServerConfig $fast -Wait }
 Save-Situation server-config { & $new; Update-ConsulPetSet consul -Namespace $namespace -ServerConfig @{ log_level = 'DEBUG' } }
 Save-Situation suspended $new 'Suspend-ConsulPetSet consul' { (Get-Set).spec.replicas -eq 0 }
@@ -158,7 +149,6 @@ if ((Get-Command Update-ConsulPetSet).Parameters.Canary) {
     Save-Situation reload $new "Update-ConsulPetSet consul -ServerConfig @{ log_level = 'DEBUG' }" { ($set = Get-Set).status.updateRevision -ne $set.status.currentRevision }
 }
 
-if ($Only | Where-Object { 'interface' -like $_ }) {
+if ($Only | Where-Object { 'roles' -like $_ }) {
     Copy-Item (Join-Path (Split-Path $Module) module/rights/*.yaml) $Folder
-    & "$PSScriptRoot/interface.ps1" | Sort-Object -Unique -CaseSensitive | Set-Content (Join-Path $Folder interface.txt)
 }

@@ -72,6 +72,18 @@ public sealed class ReleasedSecureSetScenario
         Assert.Equal($"[\"{ns.GossipKey("consul")}\"]", ns.Api.Secret("consul-server-secrets", "gossip-keyring"));
     }
 
+    // Version 0.1 stored these labels as 1.1 and 7.
+    [Scenario(ClusterKind.Sandbox)]
+    public void Oldest_secure_set_matches_its_export_and_the_command_that_created_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "released");
+        using Shell shell = ns.OperatorShell();
+        new StoredSituation("0.1", "secure").Load(ns);
+
+        shell.None($"Compare-ConsulPetSet consul @kube -Manifest '{Releases.PathOf("0.1", "secure.yaml")}'");
+        shell.Ok("New-ConsulPetSet consul @kube -Secure -Label @{ team = 'shop'; version = 1.10; build = 007 }");
+    }
+
     // Version 0.1 has no recovery token, which the probe needs.
     [Scenario(ClusterKind.Sandbox)]
     public void Oldest_secure_set_keeps_its_probe_until_the_user_asks(ClusterKind cluster)
