@@ -6,15 +6,79 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The scripts of the pipelines in docs/examples, and of the step in docs/pipelines.md.</summary>
 public sealed partial class PipelineScenario
 {
+    private const string GitHub = "GitHub";
+    private const string Azure = "Azure";
+
+    private enum Step
+    {
+        CheckBeforeDeployment,
+        RemoveReports,
+        NightlyCheck,
+        UpdateFirstServer,
+        UpdateOtherServers,
+        CleanUp,
+    }
+
+    [Fact]
+    [Trait(Tier.Trait, Tier.Quick)]
+    public void Each_script_is_a_step_of_these_tests()
+    {
+        int steps = Enum.GetValues<Step>().Length;
+        Assert.Equal(steps, ReadScripts(GitHub).Length);
+
+        // The cleanup has an example only for GitHub.
+        Assert.Equal(steps - 1, ReadScripts(Azure).Length);
+    }
+
+    [SandboxFact]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task Reader_checks_a_secured_set_and_writes_reports()
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline");
+        using Shell shell = ns.OperatorShell();
+        using Shell reader = ns.ReaderShell();
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+        (string, string) token = ("CONSUL_HTTP_TOKEN", ns.CreateAclToken("reader", DocumentedPolicy(0)));
+        string reports = Path.Combine(ns.Folder, "reports");
+        shell.WaitUntilStable();
+
+        foreach (string system in (string[])[GitHub, Azure])
+        {
+            AssertHealthy(ns, await RunAsync(ns, system, Step.CheckBeforeDeployment, reader.KubeConfig!, token));
+
+            AssertHealthy(ns, await RunAsync(ns, system, Step.NightlyCheck, reader.KubeConfig!, token));
+            Assert.Equal(["consul.html", "consul.xml"], Directory.GetFiles(reports).Select(Path.GetFileName).Order());
+
+            await RunAsync(ns, system, Step.RemoveReports, reader.KubeConfig!);
+            Assert.Empty(Directory.GetFiles(reports));
+        }
+    }
+
+    [SandboxFact]
+    public async Task Upgrade_jobs_can_be_retried_on_a_secured_set()
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+        string image = ns.Cluster.OtherConsulImage;
+        shell.WaitUntilStable();
+
+        foreach (string system in (string[])[GitHub, Azure])
+        {
+            await RunAsync(ns, system, Step.UpdateFirstServer, ns.KubeConfig, ("IMAGE", image));
+            Assert.Equal(1, CountServers(shell, image));
+        }
+
+        foreach (string system in (string[])[Azure, GitHub])
+        {
+            AssertHealthy(ns, await RunAsync(ns, system, Step.UpdateOtherServers, ns.KubeConfig, ("IMAGE", image)));
+            Assert.Equal(3, CountServers(shell, image));
+        }
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsOldImages = true)]
     public async Task Examples_check_report_and_upgrade(ClusterKind cluster)
     {
-        // Both systems run the same scripts. GitHub first writes the kubeconfig.
-        string[] gitHub = Scripts("run");
-        string[] azure = Scripts("pwsh");
-        Assert.Equal(4, azure.Length);
-        Assert.Equal(azure, gitHub[..4].Select(static script => script.Split('\n', 2)[1]));
-
         using var ns = new TestNamespace(cluster, "pipeline");
         using Shell shell = ns.OperatorShell();
         using Shell reader = ns.ReaderShell();
@@ -25,64 +89,37 @@ public sealed partial class PipelineScenario
             "-ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }"
         );
 
-        await RunAsync("GitHub", $"{gitHub[0]}\n{gitHub[1]}", SetMode.Via is null ? reader.KubeConfig! : ns.KubeConfig);
+        string kubeConfig = SetMode.Via is null ? reader.KubeConfig! : ns.KubeConfig;
+        AssertHealthy(ns, await RunAsync(ns, GitHub, Step.CheckBeforeDeployment, kubeConfig));
+        AssertHealthy(ns, await RunAsync(ns, GitHub, Step.NightlyCheck, kubeConfig));
         Assert.Equal(2, Directory.GetFiles(Path.Combine(ns.Folder, "reports")).Length);
 
-        Assert.Matches(@"Data\s+Result : Passed", await RunAsync("Azure", azure[2], ns.KubeConfig));
+        JobStep first = await RunAsync(ns, Azure, Step.UpdateFirstServer, ns.KubeConfig, ("IMAGE", to));
+        AssertHealthy(ns, first);
+        Assert.Matches(@"Data\s+Result : Passed", first.Output);
 
         // A second run of the first job must not skip the approval.
-        Assert.Contains(
-            "Nothing to do",
-            (await StepAsync("Azure", azure[2], ns.KubeConfig)).Output,
-            StringComparison.Ordinal
-        );
-        Assert.Equal(1, Updated());
+        JobStep retry = await RunAsync(ns, Azure, Step.UpdateFirstServer, ns.KubeConfig, ("IMAGE", to));
+        Assert.Contains("Nothing to do", retry.Output, StringComparison.Ordinal);
+        Assert.Equal(1, CountServers(shell, to));
         Assert.Single(Directory.GetFiles(ns.Folder, "*.snap"));
 
-        await RunAsync("GitHub", gitHub[3], ns.KubeConfig);
-        Assert.Equal(3, Updated());
+        AssertHealthy(ns, await RunAsync(ns, GitHub, Step.UpdateOtherServers, ns.KubeConfig, ("IMAGE", to)));
+        Assert.Equal(3, CountServers(shell, to));
         Assert.False(ns.HasOperation());
-
-        int Updated() => shell.Servers().Values.Count(server => server.Text("Image") == to);
-
-        async Task<JobStep> StepAsync(string system, string script, string kubeConfig) =>
-            await JobStep.RunAsync(
-                system,
-                ns.Folder,
-                script,
-                ("KUBECONFIG", system == "Azure" ? kubeConfig : Path.Combine(ns.Folder, "job.kubeconfig")),
-                ("KUBECONFIG_TEXT", await File.ReadAllTextAsync(kubeConfig)),
-                ("IMAGE", to),
-                ("SNAPSHOTS", ns.Folder)
-            );
-
-        async Task<string> RunAsync(string system, string script, string kubeConfig)
-        {
-            JobStep step = await StepAsync(system, script, kubeConfig);
-            Assert.True(
-                step.ExitCode == 0 && (system != "Azure" || step.Errors.Length == 0),
-                step.Errors + step.Output
-            );
-            Assert.Contains($"{ns.Name}/consul: Healthy", step.Summary, StringComparison.Ordinal);
-            return step.Output;
-        }
     }
 
     [SandboxFact]
+    [Trait(Tier.Trait, Tier.CI)]
     public async Task Nightly_cleanup_removes_a_dead_instance()
     {
         using var mesh = new MeshSet(TestCluster.Get(ClusterKind.Sandbox), "nightly");
         mesh.AllowCleaning();
         string[] dead = mesh.Register("gone", "old");
         string[] live = mesh.Register("consul-0", uid: null);
-        JobStep step = await JobStep.RunAsync(
-            "GitHub",
-            mesh.Namespace.Folder,
-            Scripts("run")[4],
-            ("KUBECONFIG", Path.Combine(mesh.Namespace.Folder, "job.kubeconfig")),
-            ("KUBECONFIG_TEXT", await File.ReadAllTextAsync(mesh.Namespace.KubeConfig))
-        );
-        Assert.True(step.ExitCode == 0, step.Errors + step.Output);
+
+        JobStep step = await RunAsync(mesh.Namespace, GitHub, Step.CleanUp, mesh.Namespace.KubeConfig);
+
         Assert.Matches($"Service +{dead[0]} +the Pod", step.Output);
         Assert.Equal(live, mesh.Instances());
     }
@@ -104,21 +141,57 @@ public sealed partial class PipelineScenario
         Assert.True(minutes is [> 1440, 1440], approval);
     }
 
-    internal static string[] Scripts(string key) =>
+    // Runs a step, which must succeed.
+    private static async Task<JobStep> RunAsync(
+        TestNamespace ns,
+        string system,
+        Step step,
+        string kubeConfig,
+        params (string Name, string Value)[] variables
+    )
+    {
+        // On GitHub, the script writes the kubeconfig.
+        (string, string)[] environment =
         [
-            .. Directory
-                .EnumerateFiles(Repository.PathOf("docs", "examples", key == "run" ? "github" : "azure"))
-                .Order(StringComparer.Ordinal)
-                .Append(Repository.PathOf("docs", "pipelines.md"))
-                .SelectMany(static file => Script().Matches(File.ReadAllText(file)))
-                .Where(script => script.Groups["key"].Value == key)
-                .Select(static script =>
-                    string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value))
-                ),
+            ("KUBECONFIG", system == Azure ? kubeConfig : Path.Combine(ns.Folder, "job.kubeconfig")),
+            ("KUBECONFIG_TEXT", await File.ReadAllTextAsync(kubeConfig)),
+            ("SNAPSHOTS", ns.Folder),
+            .. variables,
         ];
+        string script = ReadScripts(system)[(int)step];
+        JobStep result = await JobStep.RunAsync(system, ns.Folder, script, environment);
+        Assert.True(result.ExitCode == 0, $"{script}\n{result.Errors}{result.Output}");
+        Assert.True(system != Azure || result.Errors.Length == 0, $"{script}\n{result.Errors}");
+        return result;
+    }
 
+    private static void AssertHealthy(TestNamespace ns, JobStep step) =>
+        Assert.Contains($"{ns.Name}/consul: Healthy", step.Summary, StringComparison.Ordinal);
+
+    private static int CountServers(Shell shell, string image) =>
+        shell.Servers().Values.Count(server => server.Text("Image") == image);
+
+    // Returns the scripts in the order of Step.
+    private static string[] ReadScripts(string system)
+    {
+        string key = system == GitHub ? "run" : "pwsh";
+        string folder = Repository.PathOf("docs", "examples", system.ToLowerInvariant());
+        IEnumerable<string> files = Directory
+            .EnumerateFiles(folder)
+            .Order(StringComparer.Ordinal)
+            .Append(Repository.PathOf("docs", "pipelines.md"));
+        return
+        [
+            .. from file in files
+            from script in Script().Matches(File.ReadAllText(file))
+            where script.Groups["key"].Value == key
+            select string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value)),
+        ];
+    }
+
+    // A YAML block, or a single line.
     [GeneratedRegex(
-        @"(?<key>run|pwsh): \|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+",
+        @" (?<key>run|pwsh): (\|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+|(?<line>.+))",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex Script();
