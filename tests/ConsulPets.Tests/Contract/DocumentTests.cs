@@ -55,42 +55,49 @@ public sealed partial class DocumentTests
     [MemberData(nameof(Documents))]
     public void Examples_use_existing_cmdlets_and_parameters(string document)
     {
-        foreach (Match block in PowerShellBlock().Matches(File.ReadAllText(Repository.PathOf(document))))
+        foreach (CommandAst command in FindCommands(document))
         {
-            ScriptBlockAst script = Parser.ParseInput(block.Groups[1].Value, out _, out ParseError[] errors);
-            Assert.True(
-                errors.Length == 0,
-                $"{document}: {string.Join(", ", errors.Select(static error => error.Message))}\n{block.Value}"
-            );
-            foreach (
-                CommandAst command in script
-                    .FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true)
-                    .Cast<CommandAst>()
-            )
-            {
-                if (
-                    command.GetCommandName() is { } name
-                    && (
-                        name.Contains("Consul", StringComparison.Ordinal)
-                        || name.Contains("StalePet", StringComparison.Ordinal)
-                    )
-                    && name.Contains('-', StringComparison.Ordinal)
+            string name = command.GetCommandName();
+            CmdletInfo? cmdlet = ExportedCommands.Cmdlets.FirstOrDefault(candidate => candidate.Name == name);
+            Assert.True(cmdlet is not null, $"{document} names {name}, which is not exported");
+            Assert.All(command.CommandElements.OfType<CommandParameterAst>(), parameter =>
+                Assert.True(
+                    cmdlet.Parameters.ContainsKey(parameter.ParameterName)
+                        || cmdlet.Parameters.Values.Any(known =>
+                            known.Aliases.Contains(parameter.ParameterName, StringComparer.OrdinalIgnoreCase)
+                        ),
+                    $"{document}: {name} has no -{parameter.ParameterName}"
                 )
-                {
-                    CmdletInfo? cmdlet = ExportedCommands.Cmdlets.FirstOrDefault(candidate => candidate.Name == name);
-                    Assert.True(cmdlet is not null, $"{document} names {name}, which is not exported");
-                    Assert.All(command.CommandElements.OfType<CommandParameterAst>(), parameter =>
-                        Assert.True(
-                            cmdlet.Parameters.ContainsKey(parameter.ParameterName)
-                                || cmdlet.Parameters.Values.Any(known =>
-                                    known.Aliases.Contains(parameter.ParameterName, StringComparer.OrdinalIgnoreCase)
-                                ),
-                            $"{document}: {name} has no -{parameter.ParameterName}"
-                        )
-                    );
-                }
-            }
+            );
         }
+    }
+
+    [Fact]
+    public void Arguments_of_examples_can_be_bound()
+    {
+        using var shell = new Shell();
+        string[] documents = [.. (IEnumerable<string>)Documents];
+        Assert.True(documents.SelectMany(FindCommands).Count() > 300);
+
+        IEnumerable<string> problems =
+            from document in documents
+            from command in FindCommands(document)
+            from problem in Bind(shell, command)
+            select $"{document}: {command}: {problem}";
+        string report = string.Join('\n', problems);
+        Assert.True(report.Length == 0, report);
+    }
+
+    [Theory]
+    [InlineData("Get-ConsulPetSet consul too many")]
+    [InlineData("New-ConsulPetSet consul -Manifest consul.yaml -Secure")]
+    [InlineData("Find-StalePet consul -Kind Service, Typo")]
+    [InlineData("Invoke-ConsulApi kv/a consul -Method Typo")]
+    [InlineData("Resize-ConsulPetSet consul five")]
+    public void Wrong_example_cannot_be_bound(string example)
+    {
+        using var shell = new Shell();
+        Assert.NotEmpty(Bind(shell, ParseCommands(example).Single()));
     }
 
     [Fact]
@@ -199,6 +206,79 @@ public sealed partial class DocumentTests
         );
     }
 
+    private static IEnumerable<CommandAst> FindCommands(string document) =>
+        PowerShellBlock()
+            .Matches(File.ReadAllText(Repository.PathOf(document)))
+            .SelectMany(static block => ParseCommands(block.Groups[1].Value));
+
+    // Returns the commands whose names belong to this module.
+    private static IEnumerable<CommandAst> ParseCommands(string example)
+    {
+        ScriptBlockAst script = Parser.ParseInput(example, out _, out ParseError[] errors);
+        Assert.True(errors.Length == 0, $"{errors.FirstOrDefault()?.Message}\n{example}");
+        return script
+            .FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true)
+            .Cast<CommandAst>()
+            .Where(static command => ModuleCommand().IsMatch(command.GetCommandName() ?? string.Empty));
+    }
+
+    // Returns the problems with positions, parameter sets, and literal values.
+    private static List<string> Bind(Shell shell, CommandAst command)
+    {
+        const string Script =
+            "[System.Management.Automation.Language.StaticParameterBinder]::BindCommand($command, $true)";
+
+        // The static binder takes a splatted variable for a positional argument.
+        IEnumerable<CommandElementAst> elements = command.CommandElements.Where(static element =>
+            element is not VariableExpressionAst { Splatted: true }
+        );
+        CommandAst withoutSplatting = ParseCommands(string.Join(' ', elements)).First();
+        var binding = (StaticBindingResult)shell.Ok(Script, ("command", withoutSplatting)).Output.Single().BaseObject;
+        List<string> problems =
+        [
+            .. from error in binding.BindingExceptions.Values
+            let errorId = error.BindingException.ErrorRecord.FullyQualifiedErrorId
+            where errorId != "AmbiguousParameterSet" || !DependsOnUnknownType(command)
+            select error.BindingException.Message,
+        ];
+
+        CmdletInfo cmdlet = ExportedCommands.Find(command.GetCommandName());
+        foreach ((string name, ParameterBindingResult argument) in binding.BoundParameters)
+        {
+            IEnumerable<Ast> values = argument.Value is ArrayLiteralAst list ? list.Elements : [argument.Value];
+            problems.AddRange(
+                from literal in values.OfType<ConstantExpressionAst>()
+                where !Accepts(cmdlet.ResolveParameter(name), literal.Value)
+                select $"-{name} does not accept {literal}"
+            );
+        }
+
+        return problems;
+    }
+
+    // These commands select their parameter set by the type of the snapshot, which is a path or an object.
+    private static bool DependsOnUnknownType(CommandAst command)
+    {
+        if (command.GetCommandName() is not ("Restore-ConsulSnapshot" or "Test-ConsulSnapshot"))
+        {
+            return false;
+        }
+
+        bool hasInput = command.Parent is PipelineAst pipeline && pipeline.PipelineElements[0] != command;
+        return hasInput || command.CommandElements is [_, MemberExpressionAst or VariableExpressionAst, ..];
+    }
+
+    private static bool Accepts(ParameterMetadata parameter, object value)
+    {
+        if (parameter.Attributes.OfType<ValidateSetAttribute>().SingleOrDefault() is { } set)
+        {
+            return set.ValidValues.Contains($"{value}", StringComparer.OrdinalIgnoreCase);
+        }
+
+        return parameter.Attributes.OfType<ArgumentTransformationAttribute>().Any()
+            || LanguagePrimitives.TryConvertTo(value, parameter.ParameterType, out _);
+    }
+
     // GitHub derives the anchor of a heading in this way.
     private static IEnumerable<string> Anchors(string page) =>
         Heading()
@@ -209,6 +289,9 @@ public sealed partial class DocumentTests
                     heading.Where(static c => char.IsLetterOrDigit(c) || c is '-' or '_').Select(char.ToLowerInvariant)
                 )
             );
+
+    [GeneratedRegex(@"^\w+-(Consul|StalePet|PetSet)", RegexOptions.CultureInvariant)]
+    private static partial Regex ModuleCommand();
 
     [GeneratedRegex("^#+ (.+)$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Heading();

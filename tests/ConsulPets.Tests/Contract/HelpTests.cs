@@ -37,26 +37,6 @@ public sealed partial class HelpTests
     }
 
     [Fact]
-    public void Parameters_of_examples_can_be_used_together()
-    {
-        using var shell = new Shell();
-        const string BindExamples = """
-            (Get-Command -Module ConsulPets | Get-Help).examples.example |
-                ForEach-Object { [System.Management.Automation.Language.Parser]::ParseInput($_.code, [ref]$null, [ref]$null) } |
-                ForEach-Object { $_.FindAll({ $args[0] -is [System.Management.Automation.Language.CommandAst] }, $true) } |
-                Where-Object { $_.GetCommandName() -match 'Consul|StalePet|PetSetManifest' } |
-                # The type of the input selects the parameter set of this command, and the static binder does not know the type.
-                Where-Object { $_.GetCommandName() -ne 'Restore-ConsulSnapshot' -or $_.Parent.PipelineElements[0] -eq $_ } |
-                ForEach-Object {
-                    "$_ => $([System.Management.Automation.Language.StaticParameterBinder]::BindCommand($_, $true).BindingExceptions.Values.BindingException.Message)"
-                }
-            """;
-        string[] results = [.. shell.Ok(BindExamples).Output.Select(static result => result.ToString())];
-        Assert.True(results.Length > 90);
-        Assert.All(results, static result => Assert.EndsWith("=> ", result, StringComparison.Ordinal));
-    }
-
-    [Fact]
     public void A_sample_table_has_the_columns_of_a_view()
     {
         HashSet<string> views =
