@@ -242,18 +242,22 @@ public sealed partial class DocumentTests
             select error.BindingException.Message,
         ];
 
+        // The static binder gives a positional argument to the parameter of each possible parameter set.
         CmdletInfo cmdlet = ExportedCommands.Find(command.GetCommandName());
-        foreach ((string name, ParameterBindingResult argument) in binding.BoundParameters)
-        {
-            IEnumerable<Ast> values = argument.Value is ArrayLiteralAst list ? list.Elements : [argument.Value];
-            problems.AddRange(
-                from literal in values.OfType<ConstantExpressionAst>()
-                where !Accepts(cmdlet.ResolveParameter(name), literal.Value)
-                select $"-{name} does not accept {literal}"
-            );
-        }
-
+        problems.AddRange(
+            from argument in binding.BoundParameters
+            from literal in FindLiterals(argument.Value.Value)
+            group cmdlet.ResolveParameter(argument.Key) by literal into parameters
+            where !parameters.Any(parameter => Accepts(parameter, parameters.Key.Value))
+            select $"-{parameters.First().Name} does not accept {parameters.Key}"
+        );
         return problems;
+    }
+
+    private static IEnumerable<ConstantExpressionAst> FindLiterals(Ast argument)
+    {
+        IEnumerable<Ast> values = argument is ArrayLiteralAst list ? list.Elements : [argument];
+        return values.OfType<ConstantExpressionAst>();
     }
 
     // These commands select their parameter set by the type of the snapshot, which is a path or an object.
