@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Security.AccessControl;
 using System.Security.Principal;
+using System.Text;
 
 namespace ConsulPets.Engine;
 
@@ -11,6 +12,12 @@ internal static class UserFile
 
     /// <summary>The limit for a text that is read as a whole. An object in Kubernetes has at most 1.5 MB.</summary>
     public const int MaxLength = 16 * 1024 * 1024;
+
+    // StreamReader stays with this encoding after a UTF-8 byte order mark only if the encoding has that mark itself.
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: true,
+        throwOnInvalidBytes: true
+    );
 
     private static readonly AsyncLocal<string?> CommandFolder = new();
 
@@ -51,9 +58,37 @@ internal static class UserFile
         return content.ToArray();
     }
 
-    /// <inheritdoc cref="Read"/>
-    public static string ReadText(string path, int maxBytes = MaxLength) =>
-        new StreamReader(new MemoryStream(Read(path, maxBytes))).ReadToEnd();
+    /// <summary>Returns the text of a file, without its byte order mark.</summary>
+    /// <exception cref="IOException">The file is too large, cannot be read, or is not valid text.</exception>
+    public static string ReadText(string path, int maxBytes = MaxLength) => Decode(Read(path, maxBytes));
+
+    /// <summary>Returns the text of UTF-8, or of the encoding that a byte order mark names.</summary>
+    /// <exception cref="InvalidTextException">The content is not valid text.</exception>
+    public static string Decode(byte[] content)
+    {
+        using var reader = new StreamReader(new MemoryStream(content), StrictUtf8);
+        string text;
+        try
+        {
+            text = reader.ReadToEnd();
+        }
+        catch (DecoderFallbackException)
+        {
+            throw new InvalidTextException();
+        }
+
+        // For UTF-16, StreamReader switches to a decoder that replaces invalid bytes instead of throwing.
+        bool hasReplacedBytes =
+            reader.CurrentEncoding is not UTF8Encoding && text.Contains('\uFFFD', StringComparison.Ordinal);
+
+        // UTF-16 without a byte order mark can be valid UTF-8, in which every other character is NUL.
+        if (hasReplacedBytes || text.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new InvalidTextException();
+        }
+
+        return text;
+    }
 
     /// <summary>Creates a file that only the current user can read.</summary>
     public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None)

@@ -53,28 +53,14 @@ internal sealed record ConsulTls
             if (CertificateFile is not null)
             {
                 file = CertificateFile;
-                var certificate = new ClientCertificate(
-                    PemText.Read(CertificateFile),
-                    PemText.Read(KeyFile ?? CertificateFile)
-                );
+                var certificate = new ClientCertificate(ReadPem(CertificateFile), ReadPem(KeyFile ?? CertificateFile));
                 certificate.AddTo(options);
             }
         }
         catch (Exception exception)
             when (exception is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ConsulPetsException(
-                ErrorId.TlsFileUnreadable,
-                $"Cannot use the certificates in '{file}': {exception.Message.TrimEnd('.')}.",
-                "Specify readable PEM or DER files with -CACertificate and -ClientCertificate. "
-                    + "The variables CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, "
-                    + "and CONSUL_CLIENT_KEY work too.",
-                file,
-                exception
-            )
-            {
-                EndsCommand = true,
-            };
+            throw CreateFileError(file, exception);
         }
 
         return options;
@@ -90,18 +76,51 @@ internal sealed record ConsulTls
             cause
         );
 
+    private static string ReadPem(string file)
+    {
+        try
+        {
+            return PemText.Read(file);
+        }
+        catch (Exception exception) when (UserFile.IsFileError(exception))
+        {
+            throw CreateFileError(file, exception);
+        }
+    }
+
+    private static ConsulPetsException CreateFileError(string file, Exception exception) =>
+        new(
+            ErrorId.TlsFileUnreadable,
+            $"Cannot use the certificates in '{file}': {exception.Message.TrimEnd('.')}.",
+            "Specify readable PEM or DER files with -CACertificate and -ClientCertificate. "
+                + "The variables CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, "
+                + "and CONSUL_CLIENT_KEY work too.",
+            file,
+            exception
+        )
+        {
+            EndsCommand = true,
+        };
+
     private X509Certificate2Collection LoadTrustedCertificates()
     {
         var certificates = new X509Certificate2Collection();
         if (CAFile is not null)
         {
-            certificates.ImportFromPem(PemText.Read(CAFile));
+            certificates.ImportFromPem(ReadPem(CAFile));
         }
         else if (CAFolder is not null)
         {
             foreach (string file in Directory.EnumerateFiles(CAFolder).Order(StringComparer.Ordinal))
             {
-                certificates.ImportFromPem(PemText.Read(file));
+                try
+                {
+                    certificates.ImportFromPem(ReadPem(file));
+                }
+                catch (ConsulPetsException exception) when (exception.InnerException is InvalidTextException)
+                {
+                    // Such a folder can also contain other files, for example the key store of Java.
+                }
             }
         }
         else if (CACertificates is not null)

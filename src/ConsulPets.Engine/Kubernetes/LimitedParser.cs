@@ -45,14 +45,12 @@ internal sealed class LimitedParser(
                 openNodes.RemoveAt(openNodes.Count - 1);
                 break;
             case AnchorAlias { Value: var name, Start: var mark }:
+                // The messages omit the name, because YAML reads a password that starts with '*' as an alias.
                 Size target = anchors.GetValueOrDefault(name)
-                    ?? throw createSyntaxError(mark, $"no anchor '&{name}' precedes this alias");
+                    ?? throw createSyntaxError(mark, "no anchor precedes this alias");
                 if (openNodes.Contains(target))
                 {
-                    throw createSyntaxError(
-                        mark,
-                        $"the alias '*{name}' is inside its own anchor, which makes it endless"
-                    );
+                    throw createSyntaxError(mark, "the alias is inside its own anchor, which makes it endless");
                 }
 
                 Add(target);

@@ -70,41 +70,11 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
         {
             problem =
                 reader.checksums.Count == 0
-                    ? "it is damaged or not a snapshot"
+                    ? "it is damaged, or is not a gzip archive from Save-ConsulSnapshot or 'consul snapshot save'"
                     : $"it is damaged ({exception.Message.TrimEnd('.')})";
         }
 
-        FileKind? otherKind = reader.checksums.Count == 0 ? DetectOtherFileKind(snapshot) : null;
-        return reader.ToContent(
-            otherKind is null ? problem : $"it is {otherKind.Name}. {otherKind.Action.TrimEnd('.')}"
-        );
-    }
-
-    private static FileKind? DetectOtherFileKind(Stream file, bool unpacks = false)
-    {
-        try
-        {
-            file.Position = 0;
-            using var reader = new StreamReader(
-                unpacks ? new GZipStream(file, CompressionMode.Decompress) : file,
-                Encoding.Latin1,
-                leaveOpen: true
-            );
-            char[] start = new char[BlockBytes];
-            int length = reader.ReadBlock(start);
-            FileKind? kind = FileKind.Detect(new string(start, 0, length));
-            if (unpacks)
-            {
-                bool canBeSnapshot = kind is null || kind == FileKind.Tar;
-                return canBeSnapshot ? null : FileKind.Archive;
-            }
-
-            return kind == FileKind.Gzip ? DetectOtherFileKind(file, unpacks: true) : kind;
-        }
-        catch (Exception exception) when (exception is InvalidDataException or NotSupportedException)
-        {
-            return null;
-        }
+        return reader.ToContent(problem);
     }
 
     private async Task<string?> ReadArchiveAsync(Stream snapshot, CancellationToken cancellationToken)

@@ -62,6 +62,10 @@ public sealed class KubeRCTests : IDisposable
     public async Task Variables_select_the_file(string kuberc, string name, string value, string expected) =>
         Assert.Matches(expected, await RunAsync(kuberc, variable: (name, value)));
 
+    [LinuxFact]
+    public async Task Plugin_does_not_run_if_the_file_is_not_valid_text() =>
+        Assert.Matches("^CredentialPluginNotAllowed.*kuberc' is not valid UTF-8", await RunAsync($"{DenyAll}# \0"));
+
     // Returns the token of the plugin, or the error.
     private async Task<string> RunAsync(string kuberc, string command = "plugin", (string, string)? variable = null)
     {

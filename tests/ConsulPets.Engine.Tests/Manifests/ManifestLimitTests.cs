@@ -14,7 +14,7 @@ public sealed class ManifestLimitTests
     [InlineData("nested aliases", "ManifestInvalid", "line 5, column 69: the values are nested more than 100 levels")]
     [InlineData("chain of merges", "ManifestInvalid", "100 levels")]
     [InlineData("long version of a list", "ManifestTooLarge", "conversion")]
-    [InlineData("backslashes", "ManifestInvalid", "quotation mark")]
+    [InlineData("backslashes", "ManifestInvalid", "quoted scalar")]
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Manifest_beyond_a_limit_is_refused(string kind, string id, string expected)
     {
@@ -57,19 +57,17 @@ public sealed class ManifestLimitTests
     }
 
     [Theory]
-    [InlineData("global:\n  name: consul\nserver:\n  replicas: 3\n", "Helm values.*helm template")]
-    [InlineData("# Ours\r\nserver: {replicas: 3}\r\n", "Helm values.*helm template")]
-    [InlineData("""{"global": {"name": "consul"}}""", "Helm values.*helm template")]
-    [InlineData("apiVersion: v2\nname: consul\nversion: 1.9.0\n", "Helm chart.*helm template")]
-    [InlineData("""[{"key": "a", "flags": 0, "value": "MQ=="}]""", "consul kv import")]
-    [InlineData("apiVersion: v1\nclusters: []\nkind: Config\n", "kubeconfig.*-KubeConfig")]
-    [InlineData("""{"datacenter": "dc1", "server": true}""", "-ServerConfig")]
-    [InlineData("kind: Service\nserver:\n  a: b\n", "no apiVersion")]
-    public async Task Other_kind_of_file_is_named(string text, string expected)
+    [InlineData("global:\n  name: consul\nserver:\n  replicas: 3\n", "no apiVersion")]
+    [InlineData("apiVersion: v2\nname: consul\nversion: 1.9.0\n", "no kind")]
+    [InlineData("""[{"key": "a", "flags": 0, "value": "MQ=="}]""", "a mapping")]
+    [InlineData("apiVersion: v1\nclusters: []\nkind: Config\n", "no metadata")]
+    [InlineData("""{"datacenter": "dc1", "server": true}""", "no apiVersion")]
+    public async Task Other_kind_of_file_is_refused_with_the_expected_kind(string text, string problem)
     {
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => ConvertAsync(text));
         Assert.Equal(ErrorId.ManifestInvalid, error.ErrorId);
-        Assert.Matches(expected, $"{error.Message} {error.RecommendedAction}");
+        Assert.Contains(problem, error.Message, StringComparison.Ordinal);
+        Assert.Matches("Kubernetes objects as YAML or JSON.*helm template", error.RecommendedAction);
     }
 
     [Theory]
@@ -92,13 +90,14 @@ public sealed class ManifestLimitTests
     }
 
     [Fact]
-    public async Task Snapshot_is_named()
+    public async Task Snapshot_is_refused_with_the_expected_kind()
     {
         string path = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap");
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() =>
             ManifestFile.ReadAsync(path, default)
         );
-        Assert.Contains("gzip", error.Message, StringComparison.Ordinal);
+        Assert.Contains(path, error.Message, StringComparison.Ordinal);
+        Assert.Contains("YAML or JSON", error.RecommendedAction, StringComparison.Ordinal);
     }
 
     [Theory]

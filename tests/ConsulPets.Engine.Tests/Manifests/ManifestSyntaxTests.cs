@@ -5,70 +5,82 @@ namespace ConsulPets.Engine.Tests.Manifests;
 public class ManifestSyntaxTests : ConversionTest
 {
     [Fact]
-    public void Comments_order_line_endings_and_byte_order_mark_are_preserved()
+    public void Comments_order_and_line_endings_are_preserved()
     {
-        string text =
-            "\uFEFF"
-            + """
-                # the company's consul
-                apiVersion: apps/v1alpha1   # old
-                kind: "PetSet"
-                metadata:
-                  name: consul
+        string text = """
+            # the company's consul
+            apiVersion: apps/v1alpha1   # old
+            kind: "PetSet"
+            metadata:
+              name: consul
+            spec:
+              template:   # of the pods
                 spec:
-                  template:   # of the pods
-                    spec:
-                      containers:
-                      # the server
-                      - image:   consul:1.9   # pinned
-                        name: consul
-                        args:
-                          - agent
-                          # a public one
-                          - -recursor=8.8.8.8
-                          - -server   # the last
-                        volumeMounts: []
-                    metadata:
-                      labels:
-                        app: 'consul'
-                      annotations:
-                        # the gate
-                        pod.alpha.kubernetes.io/initialized: "true"
-                  serviceName: consul
-                # the end
-                """.ReplaceLineEndings("\r\n");
-        string expected =
-            "\uFEFF"
-            + """
-                # the company's consul
-                apiVersion: apps/v1   # old
-                kind: "StatefulSet"
+                  containers:
+                  # the server
+                  - image:   consul:1.9   # pinned
+                    name: consul
+                    args:
+                      - agent
+                      # a public one
+                      - -recursor=8.8.8.8
+                      - -server   # the last
+                    volumeMounts: []
                 metadata:
-                  name: consul
+                  labels:
+                    app: 'consul'
+                  annotations:
+                    # the gate
+                    pod.alpha.kubernetes.io/initialized: "true"
+              serviceName: consul
+            # the end
+            """.ReplaceLineEndings("\r\n");
+        string expected = """
+            # the company's consul
+            apiVersion: apps/v1   # old
+            kind: "StatefulSet"
+            metadata:
+              name: consul
+            spec:
+              template:   # of the pods
                 spec:
-                  template:   # of the pods
-                    spec:
-                      containers:
-                      # the server
-                      - image:   consul:1.9   # pinned
-                        name: consul
-                        args:
-                          - agent
-                          # a public one
-                          - -server   # the last
-                        volumeMounts: []
-                    metadata:
-                      labels:
-                        app: 'consul'
-                  serviceName: consul
-                  selector:
-                    matchLabels:
-                      app: consul
-                  updateStrategy:
-                    type: OnDelete
-                # the end
-                """.ReplaceLineEndings("\r\n");
+                  containers:
+                  # the server
+                  - image:   consul:1.9   # pinned
+                    name: consul
+                    args:
+                      - agent
+                      # a public one
+                      - -server   # the last
+                    volumeMounts: []
+                metadata:
+                  labels:
+                    app: 'consul'
+              serviceName: consul
+              selector:
+                matchLabels:
+                  app: consul
+              updateStrategy:
+                type: OnDelete
+            # the end
+            """.ReplaceLineEndings("\r\n");
         Assert.Equal(expected, Examples.Converted(text).Text);
+    }
+
+    [Theory]
+    [InlineData("\t")]
+    [InlineData("\n\t")]
+    [InlineData("\t\r\n\t\r\n")]
+    public void JSON_can_have_tabs_around_each_value(string space)
+    {
+        const string Json = """
+             { "apiVersion" : "v1" , "kind" : "X" , "metadata" : { "name" : "a" } , "b" : [ 1 , true , null ] }
+            """;
+        string text = $"{Json} ".Replace(" ", space, StringComparison.Ordinal);
+        Assert.Equal(
+            Json.Replace(" ", string.Empty, StringComparison.Ordinal),
+            Assert.Single(ManifestConverter.Read(text, null)).ToJsonString()
+        );
     }
 
     [Fact]

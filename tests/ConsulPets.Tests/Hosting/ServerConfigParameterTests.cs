@@ -21,7 +21,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     public void Resources_accept_the_same_JSON()
     {
         const string Command = "New-ConsulPetSet other -Resources $json @kube -WhatIf";
-        Shell.Ok(Command, ("json", "\uFEFF{ // Why?\n\"limits\": { \"memory\": \"777Mi\", }, }"));
+        Shell.Ok(Command, ("json", "{ // Why?\n\"limits\": { \"memory\": \"777Mi\", }, }"));
         Assert.Contains(Server.Requests, static request =>
             request.Body?.Contains("777Mi", StringComparison.Ordinal) == true
         );
@@ -38,7 +38,8 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("{\n“log_level”: 1}", "line 2")]
     [InlineData("""{"ports": {"dns": 1, "dns": 2}}""", "twice")]
     [InlineData("""{"\ud800": 1}""", "UTF-8")]
-    [InlineData("global:\n  name: consul\n", "Helm values")]
+    [InlineData("{\"node_meta\": {\"owner\": \"Jos\uFFFD\"}}", "not valid UTF-8")]
+    [InlineData("global:\n  name: consul\n", "YAML are not supported")]
     [InlineData("""{"telemetry": {"prometheus_retention": "60s"}}""", "'telemetry.prometheus_retention_time'")]
     [InlineData("""{"tls": [{"defaults": {"ca_flie": "x"}}]}""", "'tls.defaults.ca_file'")]
     [InlineData("""{"raft_multiplier": 1}""", "'performance.raft_multiplier'")]

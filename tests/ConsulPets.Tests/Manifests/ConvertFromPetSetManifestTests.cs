@@ -42,7 +42,8 @@ public sealed class ConvertFromPetSetManifestTests : FakeShellTest
             result.Errors.Select(static error => error.FullyQualifiedErrorId.Split(',')[0])
         );
         Assert.Equal(
-            $"{Path.Combine(Server.Folder, "broken.yml")}, line 2, column 7: the quotation mark is not closed.",
+            $"{Path.Combine(Server.Folder, "broken.yml")}, line 2, column 7: "
+                + "While scanning a quoted scalar, found unexpected end of stream.",
             result.Errors[0].ErrorDetails.Message
         );
         Assert.Equal(ErrorCategory.InvalidData, result.Errors[0].CategoryInfo.Category);

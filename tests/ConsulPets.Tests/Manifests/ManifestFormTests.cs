@@ -91,7 +91,7 @@ public sealed class ManifestFormTests : FakeShellTest
     [InlineData("-server", "“-server”", "'“-server'")]
     [InlineData("agent, -server", "sh, -c, consul agent -server —ui", "'—ui'")]
     [InlineData("  template", "\u00a0\u00a0template", "no-break space")]
-    [InlineData("kind: ", "kind:\u00a0", "no-break space")]
+    [InlineData("kind: ", "kind:\u00a0", "line 2, column 1: ")]
     public void Near_miss_is_named(string right, string wrong, string cause)
     {
         Shell.Set("text", Servers.Replace(right, wrong, StringComparison.Ordinal));

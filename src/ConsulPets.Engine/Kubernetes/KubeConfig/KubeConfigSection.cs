@@ -115,6 +115,10 @@ internal sealed record KubeConfigSection(
         {
             throw CreateKeyError(effectiveKey, "is not valid base64");
         }
+        catch (InvalidTextException) when (effectiveKey != key)
+        {
+            throw CreateKeyError(effectiveKey, "is neither PEM nor DER");
+        }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The value must not appear in the message if it is a private key. "LS0t" is the start of PEM in base64.

@@ -26,6 +26,11 @@ internal static partial class KubeRC
         {
             policy = Read(file);
         }
+        catch (InvalidTextException)
+        {
+            // The file can contain a policy that forbids the plugin.
+            throw CreateError($"'{file}' is not valid UTF-8 text", $"Save '{file}' as UTF-8, then retry.");
+        }
         catch (Exception exception) when (UserFile.IsFileError(exception))
         {
             // kubectl continues without preferences, unless the user has named the file.

@@ -15,10 +15,9 @@ internal static class PemText
 
     public static string FromBytes(byte[] content)
     {
-        using var text = new StreamReader(new MemoryStream(content));
         return content is [SequenceTag, ..] && FindPemLabel(content) is { } label
             ? PemEncoding.WriteString(label, content)
-            : text.ReadToEnd();
+            : UserFile.Decode(content);
     }
 
     // A key starts with its version. The next field shows its format: PKCS 1, SEC 1, or PKCS 8.

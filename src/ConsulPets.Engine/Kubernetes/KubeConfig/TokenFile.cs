@@ -27,6 +27,10 @@ internal sealed class TokenFile(string path)
         {
             // The previous token can still be valid. If not, the API server reports it.
         }
+        catch (InvalidTextException exception)
+        {
+            throw new IOException($"Cannot read the token file '{path}'. {exception.Message}", exception);
+        }
 
         return lastToken!;
     }

@@ -18,7 +18,7 @@ internal static class Kustomization
         var errors = new ManifestErrors(path);
         string folder = Path.GetDirectoryName(path)!;
         string text = await ManifestFile.ReadAsync(path, cancellationToken);
-        ManifestMap[] maps = [.. ManifestReader.Read(text.TrimStart('\uFEFF'), errors).OfType<ManifestMap>()];
+        ManifestMap[] maps = [.. ManifestReader.Read(text, errors).OfType<ManifestMap>()];
         if (maps.Any(static map => map.FindEntry("namespace") is not null))
         {
             onNamespace?.Invoke(

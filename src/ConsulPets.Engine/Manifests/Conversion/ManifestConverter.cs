@@ -20,8 +20,6 @@ internal sealed record ConvertedManifest(
 /// </summary>
 internal static class ManifestConverter
 {
-    private const char ByteOrderMark = '\uFEFF';
-
     // The API server sets these fields, so a saved object can contain them.
     private static readonly string[] ApiServerFields =
     [
@@ -40,7 +38,7 @@ internal static class ManifestConverter
     /// </exception>
     public static ConvertedManifest Convert(string text, string? path)
     {
-        var errors = new ManifestErrors(path ?? ManifestErrors.Input, text);
+        var errors = new ManifestErrors(path ?? ManifestErrors.Input);
         try
         {
             return Convert(text, path, errors);
@@ -55,21 +53,20 @@ internal static class ManifestConverter
     public static IReadOnlyList<JsonObject> Read(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input);
-        string content = ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors);
+        string content = ManifestLists.Normalize(text, errors);
         return [.. ParseObjects(content, errors).Select(static item => JsonObject.Create(item)!)];
     }
 
     private static ConvertedManifest Convert(string text, string? path, ManifestErrors errors)
     {
-        string byteOrderMark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
-        string content = ManifestLists.Normalize(text[byteOrderMark.Length..], errors);
+        string content = ManifestLists.Normalize(text, errors);
 
         // The parsed text is 30 times as large as the text. Each step has its own method, so that only one such tree is
         // in memory.
         (string editedText, EditedObject[]? objects) = Edit(content, errors);
         if (objects is null)
         {
-            return Convert(byteOrderMark + editedText, path);
+            return Convert(editedText, path);
         }
 
         JsonElement[] convertedObjects =
@@ -82,7 +79,7 @@ internal static class ManifestConverter
         [
             .. objects.Select(static item => item.Changes.Count == 0 ? (JsonElement?)null : item.Json),
         ];
-        return new ConvertedManifest(byteOrderMark + editedText, manifests, originals);
+        return new ConvertedManifest(editedText, manifests, originals);
     }
 
     // Returns no objects if it has only expanded the aliases that need a change.

@@ -2,21 +2,20 @@ namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Creates the errors of a manifest, with their position in the text.</summary>
 /// <param name="source">The path of the file, or "the input".</param>
-/// <param name="text">The content, to recognize another kind of file.</param>
-internal sealed class ManifestErrors(string source, string text = "")
+internal sealed class ManifestErrors(string source)
 {
     /// <summary>The name of the text if it is not from a file.</summary>
     public const string Input = "the input";
 
-    public ConsulPetsException CreateInvalidError(long line, long column, string problem)
-    {
-        if (FileKind.Detect(text) is { } kind && kind != FileKind.Manifest)
-        {
-            return Create(ErrorId.ManifestInvalid, 1, 1, $"this is not a manifest, but {kind.Name}", kind.Action);
-        }
-
-        return Create(ErrorId.ManifestInvalid, line, column, problem, "Correct the manifest at this position.");
-    }
+    public ConsulPetsException CreateInvalidError(long line, long column, string problem) =>
+        Create(
+            ErrorId.ManifestInvalid,
+            line,
+            column,
+            problem,
+            "Correct the manifest at this position. It must contain Kubernetes objects as YAML or JSON. "
+                + "For a Helm chart, specify the output of 'helm template'."
+        );
 
     public ConsulPetsException CreateInvalidError(ManifestNode node, string problem) =>
         CreateInvalidError(node.Line, node.Column, problem);

@@ -7,9 +7,7 @@ internal static class ManifestFile
     // A character has at most four bytes.
     private const int MaxFileSize = 4 * UserFile.MaxLength;
 
-    /// <summary>
-    /// Returns the text of a file, including its byte order mark. Without one, the encoding is UTF-8.
-    /// </summary>
+    /// <summary>Returns the text of a file.</summary>
     /// <exception cref="ConsulPetsException">ManifestUnreadable, ManifestTooLarge, ManifestInvalid.</exception>
     public static async Task<string> ReadAsync(string path, CancellationToken cancellationToken)
     {
@@ -23,8 +21,16 @@ internal static class ManifestFile
                 );
             }
 
-            byte[] bytes = await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken);
-            return Decode(bytes, path);
+            return await Task.Run(() => UserFile.ReadText(path, MaxFileSize), cancellationToken);
+        }
+        catch (InvalidTextException exception)
+        {
+            throw UserFile.CreateReadError(
+                ErrorId.ManifestInvalid,
+                path,
+                "Specify a YAML or JSON file that is saved as UTF-8.",
+                exception
+            );
         }
         catch (Exception exception) when (UserFile.IsFileError(exception))
         {
@@ -65,29 +71,6 @@ internal static class ManifestFile
             using FileStream file = isSecret ? UserFile.CreateSecret(temporaryPath) : File.Create(temporaryPath);
             await file.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
             return true;
-        }
-    }
-
-    private static string Decode(byte[] bytes, string path)
-    {
-        Encoding encoding = bytes switch
-        {
-            [0xFF, 0xFE, ..] => Encoding.Unicode,
-            [0xFE, 0xFF, ..] => Encoding.BigEndianUnicode,
-            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true),
-        };
-        try
-        {
-            return encoding.GetString(bytes);
-        }
-        catch (DecoderFallbackException exception)
-        {
-            ReadOnlySpan<byte> validBytes = bytes.AsSpan(0, Math.Clamp(exception.Index, 0, bytes.Length));
-            int line = validBytes.Count((byte)'\n') + 1;
-            int lineStart = validBytes.LastIndexOf((byte)'\n') + 1;
-            int column = Encoding.UTF8.GetCharCount(validBytes[lineStart..]) + 1;
-            var errors = new ManifestErrors(path, Encoding.Latin1.GetString(bytes));
-            throw errors.CreateInvalidError(line, column, "the text is not valid UTF-8");
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -9,6 +10,14 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed class ManifestReader
 {
+    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create([
+        .. Enumerable
+            .Range(0, 0x20)
+            .Select(static code => (char)code)
+            .Where(static character => character is not ('\t' or '\n' or '\r')),
+        '\u007f',
+    ]);
+
     private readonly string text;
     private readonly ManifestErrors errors;
     private readonly List<ManifestNode> documents = [];
@@ -35,9 +44,27 @@ internal sealed class ManifestReader
             );
         }
 
-        var reader = new ManifestReader(YamlPreprocessor.Prepare(text, errors), errors);
+        RefuseControlCharacters(text, errors);
+        var reader = new ManifestReader(text, errors);
         reader.Parse();
         return reader.documents;
+    }
+
+    // YAML forbids these characters, and kubectl refuses them. YamlDotNet accepts them in values.
+    private static void RefuseControlCharacters(string text, ManifestErrors errors)
+    {
+        int index = text.AsSpan().IndexOfAny(ControlCharacters);
+        if (index < 0)
+        {
+            return;
+        }
+
+        ReadOnlySpan<char> precedingText = text.AsSpan(0, index);
+        throw errors.CreateInvalidError(
+            precedingText.Count('\n') + 1,
+            index - precedingText.LastIndexOf('\n'),
+            FormattableString.Invariant($"the control character U+{(int)text[index]:X4} is not allowed")
+        );
     }
 
     private void Parse()
@@ -58,19 +85,19 @@ internal sealed class ManifestReader
         }
         catch (YamlException exception)
         {
-            throw SyntaxErrorTranslator.Translate(
-                text,
-                errors,
-                exception.Start.Line,
-                exception.Start.Column,
-                exception.Message,
-                line
-            );
+            // YamlDotNet reports line 1 for some tabs. The last value that it has read is closer to them.
+            if (exception.Start.Line >= line)
+            {
+                (line, column) = (exception.Start.Line, exception.Start.Column);
+            }
+
+            throw errors.CreateInvalidError(line, column, exception.Message.TrimEnd('.'));
         }
-        catch (InvalidOperationException)
+        catch (Exception exception) when (exception is InvalidOperationException or ArgumentException)
         {
-            // A defect of YamlDotNet: it throws this for a list in brackets that is followed by a key.
-            throw SyntaxErrorTranslator.Translate(text, errors, line, column, "flow", line);
+            // YamlDotNet throws these without a position, for example if a bracket is not closed. Their messages can
+            // quote the text, which can be a secret.
+            throw errors.CreateInvalidError(line, column, "the text from here on is not valid YAML");
         }
     }
 
@@ -135,12 +162,13 @@ internal sealed class ManifestReader
             throw errors.CreateNotRenderedError(line, column);
         }
 
-        if (isPlain && scalar.Value.StartsWith('\u00A0'))
+        // Web pages have no-break spaces, and joined files have byte order marks. YamlDotNet reads both as letters.
+        if (isPlain && scalar.Value is ['\u00A0' or '\uFEFF', ..])
         {
             throw errors.CreateInvalidError(
                 line,
                 column,
-                "the text contains a no-break space, as web pages do, so replace it with a normal space"
+                $"{InvisibleCharacter.Find(scalar.Value)} is not allowed here"
             );
         }
 
@@ -214,6 +242,7 @@ internal sealed class ManifestReader
             ? errors.CreateNotRenderedError(map.Line, map.Column)
             : errors.CreateInvalidError(node, "a key must be a string, not a mapping or a list");
 
+    // The message omits the tag, because YAML reads a password that starts with '!' as a tag.
     private void CheckTag(NodeEvent node, params string[] allowedTags)
     {
         if (FindTagName(node.Tag) is { } tag && !allowedTags.Contains(tag))
@@ -221,7 +250,7 @@ internal sealed class ManifestReader
             throw errors.CreateInvalidError(
                 line,
                 column,
-                $"Kubernetes does not support the tag '{Shorten(node.Tag.Value)}' for this value"
+                "Kubernetes does not support this tag. If the value starts with '!', put it in quotation marks"
             );
         }
     }

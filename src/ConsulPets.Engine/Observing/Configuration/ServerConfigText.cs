@@ -1,11 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Reads settings as people write them. Errors contain no values, because these can be secret.</summary>
-internal static partial class ServerConfigText
+internal static class ServerConfigText
 {
     private const string FormatAdvice =
         "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
@@ -41,19 +40,19 @@ internal static partial class ServerConfigText
             throw CreateError("It is larger than the limit of 1 MiB.", SizeAdvice);
         }
 
-        if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
+        // Get-Content replaces invalid bytes with this character.
+        if (text.Contains('\uFFFD', StringComparison.Ordinal))
         {
             throw CreateError("It is not valid UTF-8.", "Save the file as UTF-8.");
         }
 
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), LenientOptions);
+            using var document = JsonDocument.Parse(text, LenientOptions);
             JsonElement root = document.RootElement;
             if (root.ValueKind != JsonValueKind.Object)
             {
-                string description = FileKind.Detect(text)?.Name ?? "not a JSON object";
-                throw CreateError($"It is {description}.", FormatAdvice);
+                throw CreateError("It is not a JSON object.", FormatAdvice);
             }
 
             if (CountValues(root) > MaxValues)
@@ -75,22 +74,15 @@ internal static partial class ServerConfigText
         }
         catch (JsonException exception)
         {
-            if (HclRegex().IsMatch(text))
-            {
-                throw CreateError("It is HCL, and only JSON is supported.", FormatAdvice);
-            }
-
             if (exception.Message.Contains("depth of 64", StringComparison.Ordinal))
             {
                 throw CreateError("It is nested more than 64 levels deep.", SizeAdvice);
             }
 
-            if (FileKind.Detect(text) is { } kind && kind != FileKind.Settings)
-            {
-                throw CreateError($"It is {kind.Name}.", FormatAdvice);
-            }
-
-            throw CreateError($"It is not valid JSON at {DescribePosition(exception)}.", FormatAdvice);
+            throw CreateError(
+                $"It is not valid JSON at {DescribePosition(exception)}. HCL and YAML are not supported.",
+                FormatAdvice
+            );
         }
 
         ConsulPetsException CreateError(string problem, string action)
@@ -141,7 +133,4 @@ internal static partial class ServerConfigText
                 ),
             _ => [],
         };
-
-    [GeneratedRegex("""^[ \t]*"?\w+"?[ \t]*[={]""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
-    private static partial Regex HclRegex();
 }

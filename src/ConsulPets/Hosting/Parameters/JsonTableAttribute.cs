@@ -20,7 +20,7 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
 
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), ServerConfigText.LenientOptions);
+            using var document = JsonDocument.Parse(text, ServerConfigText.LenientOptions);
             return FromJson(document.RootElement) as Hashtable ?? inputData;
         }
         catch (JsonException exception)
