@@ -82,10 +82,10 @@ Describe 'The module in a real shell' {
         $check | Format-List | Out-String | Should -Match 'Target +: \{a, b\}'
     }
 
-    It 'exports the settings of pet sets last, and without a warning' {
+    It 'exports the settings of pet sets without a warning' {
         $set = [ConsulPets.ConsulPetSet]@{ Name = 'consul'; Created = Get-Date; Resources = '{"limits":{"memory":"1Gi"}}' }
 
-        ($set | ConvertTo-Csv)[0] | Should -BeLike '*"KubeConfig","Resources","ServerConfig"'
+        ($set | ConvertTo-Csv)[0] | Should -BeLike '*"Resources","ServerConfig"*'
         ($set, $set | ConvertTo-Json -WarningAction Stop | ConvertFrom-Json)[0].Resources | Should -Be $set.Resources
         $set | Format-List * | Out-String | Should -Match 'ServerConfig'
     }

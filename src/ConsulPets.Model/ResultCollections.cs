@@ -7,7 +7,7 @@ namespace ConsulPets;
 /// <summary>A list in a result. Export-Csv writes its items instead of the name of its type.</summary>
 internal sealed class ResultList<T>(IEnumerable<T>? items) : ReadOnlyCollection<T>([.. items ?? []])
 {
-    /// <summary>Scripts read this like the length of an array. Without it, PowerShell asks each item.</summary>
+    /// <summary>The number of items. Without it, PowerShell returns the length of each item.</summary>
     public int Length => Count;
 
     public override string ToString() => string.Join("; ", this);

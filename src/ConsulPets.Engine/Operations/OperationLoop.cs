@@ -155,7 +155,7 @@ internal sealed class OperationLoop(
         OperationDecision decision = OperationPlanner.Decide(operation, observation);
         Decision = decision;
         leaderDiagnosis =
-            decision.Precondition == OperationGate.KnownState ? LeaderDiagnosis.Diagnose(observation.Set) : null;
+            decision.Precondition == PreconditionKind.KnownState ? LeaderDiagnosis.Diagnose(observation.Set) : null;
         borrowed.Record(observation);
         OnObserved?.Invoke(observation, decision);
         UpdateWarning(observation);
@@ -242,7 +242,7 @@ internal sealed class OperationLoop(
         return StepResult.Wait(decision.Message) with
         {
             EndsSoon =
-                decision.Precondition == OperationGate.Service
+                decision.Precondition == PreconditionKind.Service
                 || InPlaceRestartPrecondition.IsServerAboutToReturn(observation),
         };
     }

@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Security;
 /// <summary>Rotates the CA of a set without a restart.</summary>
 /// <param name="ca">The user's new CA; null to create one.</param>
 internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload workload, SuppliedCA? ca)
-    : PlannedChange<CAStep, (CAObservation Observation, StoredCAs Stored)>(
+    : PlannedChange<CARotationStep, (CAObservation Observation, StoredCAs Stored)>(
         cluster,
         workload,
         "The rotation of the CA of"
@@ -33,7 +33,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     /// <exception cref="ConsulPetsException">
     /// TlsNotEnabled, CANotManaged, SecretIsManaged, CAKeyRequired, SecretsDiffer, and others.
     /// </exception>
-    public async Task<(CAObservation Observation, Decision<CAStep> First)> PlanAsync(
+    public async Task<(CAObservation Observation, Decision<CARotationStep> First)> PlanAsync(
         CancellationToken cancellationToken
     )
     {
@@ -65,15 +65,15 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     }
 
     // The rotation of the certificate reports its own steps.
-    protected override void Report(CAStep step, string target)
+    protected override void Report(CARotationStep step, string target)
     {
-        if (step != CAStep.Reissue)
+        if (step != CARotationStep.Reissue)
         {
             base.Report(step, target);
         }
     }
 
-    protected override Decision<CAStep> Decide((CAObservation Observation, StoredCAs Stored) state)
+    protected override Decision<CARotationStep> Decide((CAObservation Observation, StoredCAs Stored) state)
     {
         IsStarted |= state.Observation.Rotation is not null;
         return CAPlanner.Decide(state.Observation, IsStarted, TrustOnly);
@@ -294,7 +294,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     }
 
     protected override async Task<StepResult> WriteAsync(
-        Decision<CAStep> decision,
+        Decision<CARotationStep> decision,
         (CAObservation Observation, StoredCAs Stored) state,
         CancellationToken cancellationToken
     )
@@ -303,7 +303,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         bool isWritten;
         switch (decision.Step)
         {
-            case CAStep.Save:
+            case CARotationStep.Save:
                 using (
                     CertificateAuthority nextCA = ca is null
                         ? CertificateAuthority.Create(Workload.Name, Cluster.Clock.GetUtcNow())
@@ -315,14 +315,14 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                     return StepResult.FromWrite(isWritten);
                 }
 
-            case CAStep.Reload:
+            case CARotationStep.Reload:
                 return await reloader.ReloadAsync(
                     state.Observation.Set,
                     decision.Target!,
                     decision.OtherServers!.Count,
                     cancellationToken
                 );
-            case CAStep.Reissue:
+            case CARotationStep.Reissue:
                 certificateRotator = new CertificateRotator(
                     Cluster with
                     {
@@ -332,13 +332,13 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                     ca
                 );
                 return StepResult.Written;
-            case CAStep.Trust:
+            case CARotationStep.Trust:
                 isWritten = await store.TrustNextAsync(storedCAs, cancellationToken);
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
-            case CAStep.Promote:
+            case CARotationStep.Promote:
                 isWritten = await store.PromoteAsync(storedCAs, cancellationToken);
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
-            case CAStep.Drop:
+            case CARotationStep.Drop:
                 isWritten = await store.DropPreviousAsync(storedCAs, cancellationToken);
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
             default:

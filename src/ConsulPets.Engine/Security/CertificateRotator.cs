@@ -9,7 +9,7 @@ namespace ConsulPets.Engine.Security;
 /// </summary>
 /// <param name="ca">The user's CA; null to use the set's own.</param>
 internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWorkload workload, SuppliedCA? ca)
-    : PlannedChange<CertificateStep, (CertificateObservation Observation, StoredCertificate Stored)>(
+    : PlannedChange<CertificateRotationStep, (CertificateObservation Observation, StoredCertificate Stored)>(
         cluster,
         workload,
         "The rotation of the servers' certificate of"
@@ -100,7 +100,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
         );
     }
 
-    protected override Decision<CertificateStep> Decide(
+    protected override Decision<CertificateRotationStep> Decide(
         (CertificateObservation Observation, StoredCertificate Stored) state
     )
     {
@@ -111,14 +111,14 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     }
 
     protected override async Task<StepResult> WriteAsync(
-        Decision<CertificateStep> decision,
+        Decision<CertificateRotationStep> decision,
         (CertificateObservation Observation, StoredCertificate Stored) state,
         CancellationToken cancellationToken
     )
     {
         switch (decision.Step)
         {
-            case CertificateStep.Issue:
+            case CertificateRotationStep.Issue:
                 using (CertificateAuthority issuer = await store.LoadAsync(ca, cancellationToken))
                 {
                     (string certificate, string key) = issuer.Reissue(state.Stored.Pem, Cluster.Clock.GetUtcNow());
@@ -131,7 +131,7 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
                     return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
                 }
 
-            case CertificateStep.Reload:
+            case CertificateRotationStep.Reload:
                 return await reloader.ReloadAsync(
                     state.Observation.Set,
                     decision.Target!,

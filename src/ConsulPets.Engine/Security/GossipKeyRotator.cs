@@ -4,7 +4,7 @@ namespace ConsulPets.Engine.Security;
 
 /// <summary>Rotates the gossip key of a set.</summary>
 internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorkload workload)
-    : PlannedChange<GossipKeyStep, (GossipKeyObservation Observation, string Version)>(
+    : PlannedChange<GossipKeyRotationStep, (GossipKeyObservation Observation, string Version)>(
         cluster,
         workload,
         "The rotation of the gossip key of"
@@ -19,7 +19,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     /// <exception cref="ConsulPetsException">
     /// GossipNotEncrypted, SecretIsManaged, ConsulUnreachable, and others.
     /// </exception>
-    public async Task<(GossipKeyObservation Observation, Decision<GossipKeyStep> First)> PlanAsync(
+    public async Task<(GossipKeyObservation Observation, Decision<GossipKeyRotationStep> First)> PlanAsync(
         CancellationToken cancellationToken
     )
     {
@@ -57,14 +57,14 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         );
     }
 
-    protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) state)
+    protected override Decision<GossipKeyRotationStep> Decide((GossipKeyObservation Observation, string Version) state)
     {
         IsStarted |= state.Observation.StoredKeys is { Next: not null } or { Previous: not null };
         return GossipKeyPlanner.Decide(state.Observation, IsStarted);
     }
 
     protected override async Task<StepResult> WriteAsync(
-        Decision<GossipKeyStep> decision,
+        Decision<GossipKeyRotationStep> decision,
         (GossipKeyObservation Observation, string Version) state,
         CancellationToken cancellationToken
     )
@@ -75,23 +75,23 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
         ConsulClient agent = Cluster.Agent(set);
         switch (decision.Step)
         {
-            case GossipKeyStep.Save:
+            case GossipKeyRotationStep.Save:
                 return StepResult.FromWrite(await secret.AddNextAsync(storedKeys.Current, version, cancellationToken));
-            case GossipKeyStep.Install:
+            case GossipKeyRotationStep.Install:
                 await agent.InstallGossipKeyAsync(storedKeys.Next!, cancellationToken);
                 return StepResult.Written;
-            case GossipKeyStep.Use:
+            case GossipKeyRotationStep.Use:
                 await agent.UseGossipKeyAsync(storedKeys.Next ?? storedKeys.Current, cancellationToken);
                 return StepResult.Written;
-            case GossipKeyStep.Promote:
+            case GossipKeyRotationStep.Promote:
                 return StepResult.FromWrite(
                     await secret.PromoteAsync(storedKeys.Next!, storedKeys.Current, version, cancellationToken)
                 );
-            case GossipKeyStep.Correct:
+            case GossipKeyRotationStep.Correct:
                 return StepResult.FromWrite(
                     await secret.PromoteAsync(state.Observation.KeyInUse!, previous: null, version, cancellationToken)
                 );
-            case GossipKeyStep.Share:
+            case GossipKeyRotationStep.Share:
                 ObservedWorkload targetSet = GetNeighborsWithOwnSecret(set)
                     .First(neighbor => neighbor.FullName == decision.Target);
                 var neighborSecret = new GossipKeySecret(Cluster.Api, targetSet);
@@ -104,7 +104,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                         cancellationToken
                     )
                 );
-            case GossipKeyStep.Remove:
+            case GossipKeyRotationStep.Remove:
                 await agent.RemoveGossipKeyAsync(storedKeys.Previous!, cancellationToken);
                 return StepResult.Written;
             default:

@@ -22,6 +22,9 @@ public sealed partial record ConsulBackup : ClusterObject
     /// <summary>Whether a temporary server restored it without an error.</summary>
     public required bool IsTested { get; init; }
 
+    /// <summary>Whether the destination has the backup. Null if no run has reported that.</summary>
+    public bool? IsUploaded { get; init; }
+
     /// <summary>The destination that has the backup. Null if it is on the volume.</summary>
     public string? Destination
     {
@@ -40,30 +43,6 @@ public sealed partial record ConsulBackup : ClusterObject
         get;
         init => field = string.IsNullOrEmpty(value) ? null : value;
     }
-
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
-    /// <summary>Whether the destination has the backup. Null if no run has reported that.</summary>
-    public bool? IsUploaded { get; init; }
 
     /// <summary>Whether the user has specified only its name, so that the command determines its location.</summary>
     internal bool IsOnlyNamed { get; private init; }

@@ -1,7 +1,7 @@
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulPet.RaftRole"/>.</summary>
-public static class RaftRole
+internal static class RaftRole
 {
     /// <summary>Not a Raft peer, or unknown.</summary>
     public const string None = nameof(None);

@@ -26,9 +26,6 @@ public sealed class ConsulPetsException(
     /// <summary>The ID, for example <c>PetSetNotFound</c>.</summary>
     public ErrorId ErrorId => errorId;
 
-    /// <summary>The kind.</summary>
-    public ErrorKind Kind => ErrorKindAttribute.GetKind(errorId);
-
     /// <summary>Whether a retry can succeed without a change.</summary>
     public bool IsTemporary =>
         Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable
@@ -44,6 +41,8 @@ public sealed class ConsulPetsException(
     /// Whether the command cannot process further input either (no kubeconfig, no connection, account rejected).
     /// </summary>
     public bool EndsCommand { get; init; }
+
+    internal ErrorKind Kind => ErrorKindAttribute.GetKind(errorId);
 
     /// <summary>Whether the message already names why the set is not healthy.</summary>
     internal bool HasCause { get; init; }

@@ -9,6 +9,15 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidArgument)]
     AddressInvalid,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AdmissionCausedRestart,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AdmissionWouldRestart,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AgentsNotPrepared,
+
     [ErrorKind(ErrorKind.ResourceBusy)]
     AutopilotChanged,
 
@@ -27,9 +36,6 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     BackupRunFailed,
 
-    [ErrorKind(ErrorKind.ResourceUnavailable)]
-    DestinationNotUsable,
-
     [ErrorKind(ErrorKind.InvalidOperation)]
     BootstrapExpectNotManaged,
 
@@ -38,6 +44,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     CAHasClients,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    CAIsShared,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     CAKeyRequired,
@@ -52,7 +61,13 @@ public enum ErrorId
     CertificateExpired,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    CertificateNotCreated,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     CertificateNotManaged,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    ChangeRejected,
 
     [ErrorKind(ErrorKind.AuthenticationError)]
     ClientCertificateExpired,
@@ -111,6 +126,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.AuthenticationError)]
     CredentialPluginFailed,
 
+    [ErrorKind(ErrorKind.AuthenticationError)]
+    CredentialPluginNotAllowed,
+
     [ErrorKind(ErrorKind.InvalidOperation)]
     DaemonSetHasNoSize,
 
@@ -120,6 +138,12 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidData)]
     DataNotReadable,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    DataWouldBeLost,
+
+    [ErrorKind(ErrorKind.ResourceUnavailable)]
+    DestinationNotUsable,
+
     [ErrorKind(ErrorKind.ResourceExists)]
     DiagnosticExists,
 
@@ -128,6 +152,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.ResourceBusy)]
     DisruptionBudgetExceeded,
+
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    EnvironmentInUse,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     EvenReplicas,
@@ -164,6 +191,12 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     InvalidArgument,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    KeyNotChanged,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    KeyNotFound,
 
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     KeyringUnavailable,
@@ -213,6 +246,12 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceExists)]
     LeftoverVolumes,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    LicenseExpired,
+
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    LocalPortUnavailable,
+
     [ErrorKind(ErrorKind.InvalidData)]
     ManifestContainsSecret,
 
@@ -254,6 +293,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     MemberNotStale,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    MemoryLimitTooLow,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     MinQuorumTooLarge,
@@ -304,12 +346,6 @@ public enum ErrorId
     PetSetChanged,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
-    PetSetIsManaged,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ProbeNotSupported,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
     PetSetCheckFailed,
 
     [ErrorKind(ErrorKind.ResourceExists)]
@@ -323,6 +359,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.ResourceBusy)]
     PetSetIsLocked,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    PetSetIsManaged,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     PetSetIsSuspended,
@@ -364,6 +403,9 @@ public enum ErrorId
     PrimarySecretsRequired,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    ProbeNotSupported,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     ProtectionNotSupported,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
@@ -381,11 +423,11 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ObjectNotFound)]
     RaftPeerNotFound,
 
-    [ErrorKind(ErrorKind.ResourceUnavailable)]
-    RaftPeersUnavailable,
-
     [ErrorKind(ErrorKind.OperationTimeout)]
     RaftPeerNotRemoved,
+
+    [ErrorKind(ErrorKind.ResourceUnavailable)]
+    RaftPeersUnavailable,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     ReplicasInvalid,
@@ -424,10 +466,28 @@ public enum ErrorId
     ServerConfigSecret,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerDataDiffers,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerLacksMemory,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerNotServing,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServerReturnedEmpty,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     ServersCanReturn,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServersNotConnected,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    ServiceNotFound,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServiceWouldBeEmpty,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     SessionClosed,
@@ -443,6 +503,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidArgument)]
     SizeNotRecorded,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    SnapshotEntryNotRestored,
 
     [ErrorKind(ErrorKind.ResourceExists)]
     SnapshotExists,
@@ -508,6 +571,12 @@ public enum ErrorId
     TwoClusters,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    UINotEnabled,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    UpdateStrategyUnsafe,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     UpgradeNotSupported,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
@@ -516,79 +585,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidOperation)]
     VolumesInUse,
 
-    [ErrorKind(ErrorKind.OperationTimeout)]
-    WaitTimedOut,
-
-    // Scripts can use the numbers of the IDs above, so later IDs come last.
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    CAIsShared,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    CertificateNotCreated,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ServerDataDiffers,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    DataWouldBeLost,
-
     [ErrorKind(ErrorKind.ObjectNotFound)]
     VolumesLost,
 
-    [ErrorKind(ErrorKind.InvalidArgument)]
-    ChangeRejected,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    LicenseExpired,
-
-    [ErrorKind(ErrorKind.InvalidArgument)]
-    MemoryLimitTooLow,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ServerNotServing,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    AgentsNotPrepared,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    SnapshotEntryNotRestored,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ServerLacksMemory,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ServiceWouldBeEmpty,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    ServerReturnedEmpty,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    AdmissionWouldRestart,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    AdmissionCausedRestart,
-
-    [ErrorKind(ErrorKind.ResourceBusy)]
-    LocalPortUnavailable,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    UINotEnabled,
-
-    [ErrorKind(ErrorKind.ObjectNotFound)]
-    KeyNotFound,
-
-    [ErrorKind(ErrorKind.ObjectNotFound)]
-    ServiceNotFound,
-
-    [ErrorKind(ErrorKind.ResourceBusy)]
-    EnvironmentInUse,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    UpdateStrategyUnsafe,
-
-    [ErrorKind(ErrorKind.AuthenticationError)]
-    CredentialPluginNotAllowed,
-
-    [ErrorKind(ErrorKind.InvalidOperation)]
-    KeyNotChanged,
+    [ErrorKind(ErrorKind.OperationTimeout)]
+    WaitTimedOut,
 }

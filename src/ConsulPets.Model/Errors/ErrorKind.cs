@@ -1,7 +1,7 @@
 namespace ConsulPets;
 
 /// <summary>The kind of an error. The names are those of PowerShell's ErrorCategory.</summary>
-public enum ErrorKind
+internal enum ErrorKind
 {
     /// <summary>A parameter has a value that cannot be used.</summary>
     InvalidArgument,

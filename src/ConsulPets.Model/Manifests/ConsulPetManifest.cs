@@ -3,7 +3,7 @@ using System.Collections.Specialized;
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulPetManifestChange.Action"/>.</summary>
-public static class ManifestAction
+internal static class ManifestAction
 {
     /// <summary>The conversion changed the value.</summary>
     public const string Changed = nameof(Changed);

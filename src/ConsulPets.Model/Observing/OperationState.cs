@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace ConsulPets.Observing;
 
 /// <summary>A kind of change to a running set.</summary>
-public enum OperationKind
+internal enum OperationKind
 {
     /// <summary>Restarts all servers, or those that the user named.</summary>
     Restart,

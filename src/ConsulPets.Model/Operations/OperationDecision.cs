@@ -23,7 +23,7 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     public OperationStep? Step { get; private init; }
 
     /// <summary>The precondition that stops the operation for now.</summary>
-    public OperationGate? Precondition { get; private init; }
+    public PreconditionKind? Precondition { get; private init; }
 
     public PlanRefusal? Refusal { get; private init; }
 
@@ -41,7 +41,7 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     public static OperationDecision Execute(OperationStep step) =>
         new(OperationDecisionKind.Step, step.Description) { Step = step };
 
-    public static OperationDecision Wait(OperationGate precondition, string reason) =>
+    public static OperationDecision Wait(PreconditionKind precondition, string reason) =>
         new(OperationDecisionKind.Wait, reason) { Precondition = precondition };
 
     public static OperationDecision Done(string message) => new(OperationDecisionKind.Done, message);

@@ -16,7 +16,7 @@ internal static class OperationPlanner
     public static OperationDecision Decide(
         OperationRequest operation,
         OperationObservation observation,
-        OperationGate? disabledPrecondition = null
+        PreconditionKind? disabledPrecondition = null
     )
     {
         var view = new OperationView(operation, observation, disabledPrecondition);
@@ -177,7 +177,8 @@ internal static class OperationPlanner
 
     private static OperationDecision Continue(OperationView view, OperationState state)
     {
-        bool isEdited = view.IsPreconditionEnabled(OperationGate.Edits) && view.Observation.Shape != state.WrittenShape;
+        bool isEdited =
+            view.IsPreconditionEnabled(PreconditionKind.Edits) && view.Observation.Shape != state.WrittenShape;
         if (!OperationContinuation.IsSame(view.Operation, state))
         {
             OperationDecision? repair = ServerRestart.Repair(view);

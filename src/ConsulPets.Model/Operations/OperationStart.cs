@@ -125,7 +125,7 @@ internal static class OperationStart
         {
             InitialPods = view.IsStatefulSet ? [] : view.PodUids,
         };
-        if (view.IsPreconditionEnabled(OperationGate.Freeze))
+        if (view.IsPreconditionEnabled(PreconditionKind.Freeze))
         {
             state = view.IsStatefulSet ? state.WithPartition(shape.Replicas) : state.WithOnDelete();
         }
@@ -328,7 +328,7 @@ internal static class OperationStart
         HealthPreconditions.CheckControllerIsCurrent(view)?.ToDecision(view);
 
     private static OperationDecision? CheckConsulIsKnown(OperationView view) =>
-        view.IsPreconditionEnabled(OperationGate.KnownState) && !view.AwaitsFirstLeader
+        view.IsPreconditionEnabled(PreconditionKind.KnownState) && !view.AwaitsFirstLeader
             ? RefuseIfAny(ConsulPreconditions.Check(view.Set))
             : null;
 

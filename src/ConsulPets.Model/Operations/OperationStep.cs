@@ -1,7 +1,7 @@
 namespace ConsulPets.Operations;
 
 /// <summary>Everything that an operation writes. Each step can be repeated after a crash.</summary>
-public enum OperationStepKind
+internal enum OperationStepKind
 {
     /// <summary>Writes only the operation's annotation, when the operation starts or stops at its canary.</summary>
     AnnotateOperation,

@@ -9,7 +9,7 @@ internal sealed class OperationView
     /// <summary>The minimum time between two observations that prove that something is dead.</summary>
     public static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(3);
 
-    private readonly OperationGate? disabledPrecondition;
+    private readonly PreconditionKind? disabledPrecondition;
     private readonly Dictionary<string, ServerProgress> progressByPodUid = [];
     private OperationState? confirmedState;
 
@@ -19,7 +19,7 @@ internal sealed class OperationView
     public OperationView(
         OperationRequest operation,
         OperationObservation observation,
-        OperationGate? disabledPrecondition = null
+        PreconditionKind? disabledPrecondition = null
     )
     {
         this.disabledPrecondition = disabledPrecondition;
@@ -116,7 +116,7 @@ internal sealed class OperationView
         !IsStatefulSet || State is { TemplateHash: null } or { WrittenShape.OnDelete: true, OnDeleteServer: null };
 
     /// <summary>Returns true, except in a test that disables the precondition.</summary>
-    public bool IsPreconditionEnabled(OperationGate precondition) => disabledPrecondition != precondition;
+    public bool IsPreconditionEnabled(PreconditionKind precondition) => disabledPrecondition != precondition;
 
     /// <summary>
     /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can

@@ -15,7 +15,10 @@ internal static class TemporarySettings
     /// </summary>
     public static OperationDecision? RestoreBefore(OperationDecision decision, OperationView view)
     {
-        if (decision.Kind == OperationDecisionKind.Refused || !view.IsPreconditionEnabled(OperationGate.Borrowed))
+        if (
+            decision.Kind == OperationDecisionKind.Refused
+            || !view.IsPreconditionEnabled(PreconditionKind.TemporarySetting)
+        )
         {
             return null;
         }
@@ -82,7 +85,7 @@ internal static class TemporarySettings
         }
 
         return OperationDecision.Wait(
-            OperationGate.Controller,
+            PreconditionKind.Controller,
             "waiting for Kubernetes to report all servers as ready"
         );
     }
@@ -180,7 +183,7 @@ internal static class TemporarySettings
         bool mustRestore = mustRestoreCleanup || mustRestoreMigration;
         if (mustRestore && view.Observation.Autopilot is null)
         {
-            return OperationDecision.Wait(OperationGate.Borrowed, "Autopilot did not report its settings");
+            return OperationDecision.Wait(PreconditionKind.TemporarySetting, "Autopilot did not report its settings");
         }
 
         if (!mustRestore && AllowedWriters.IsLockedOutOfAll(view))
@@ -235,7 +238,7 @@ internal static class TemporarySettings
         && OperationContinuation.Continues(view.Operation, view.Observation);
 
     private static bool IsWaitingForSet(OperationDecision decision) =>
-        decision is { Kind: OperationDecisionKind.Wait, Precondition: not OperationGate.Service };
+        decision is { Kind: OperationDecisionKind.Wait, Precondition: not PreconditionKind.Service };
 
     private static bool IsUnreadyForLong(OperationView view, ObservedPod pod) =>
         !pod.Ready

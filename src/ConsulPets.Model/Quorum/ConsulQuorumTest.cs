@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulQuorumTest.Answer"/>.</summary>
-public static class QuorumAnswer
+internal static class QuorumAnswer
 {
     /// <summary>The set keeps quorum.</summary>
     public const string Yes = nameof(Yes);

@@ -3,7 +3,7 @@ using ConsulPets.Security;
 namespace ConsulPets.Quorum;
 
 /// <summary>The writes of a repair. Each is one request.</summary>
-public enum QuorumRepairStep
+internal enum QuorumRepairStep
 {
     /// <summary>Makes servers that run alone join gossip.</summary>
     JoinServers,

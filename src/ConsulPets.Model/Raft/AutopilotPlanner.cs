@@ -4,7 +4,7 @@ using static System.FormattableString;
 namespace ConsulPets.Raft;
 
 /// <summary>The changes to Autopilot's configuration. Null keeps a setting.</summary>
-public sealed record AutopilotChange
+internal sealed record AutopilotChange
 {
     /// <summary>Whether the leader removes dead servers from Raft.</summary>
     public bool? CleanupDeadServers { get; init; }

@@ -4,7 +4,7 @@ using ConsulPets.Stale;
 namespace ConsulPets.Security;
 
 /// <summary>A step of a CA rotation. Each is one request, except Reissue, and can be repeated.</summary>
-public enum CAStep
+internal enum CARotationStep
 {
     /// <summary>Saves a new CA in the Secret of the current one, before anyone trusts it.</summary>
     Save,
@@ -100,7 +100,7 @@ internal static class CAPlanner
 {
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
     /// <param name="trustOnly">Whether to stop when all servers trust both CAs.</param>
-    public static Decision<CAStep> Decide(CAObservation observation, bool isStarted, bool trustOnly)
+    public static Decision<CARotationStep> Decide(CAObservation observation, bool isStarted, bool trustOnly)
     {
         CARotation? rotation = observation.Rotation;
         if (rotation is null && isStarted)
@@ -142,7 +142,7 @@ internal static class CAPlanner
         return rotation is null ? StartRotation(observation) : ContinueRotation(observation, rotation, trustOnly);
     }
 
-    private static Decision<CAStep> StartRotation(CAObservation observation)
+    private static Decision<CARotationStep> StartRotation(CAObservation observation)
     {
         ServerTrust? unreachableServer = observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null);
         if (unreachableServer is not null)
@@ -150,24 +150,28 @@ internal static class CAPlanner
             return new(WaitReason: $"{unreachableServer.Server} does not respond");
         }
 
-        return CAStep.Save;
+        return CARotationStep.Save;
     }
 
-    private static Decision<CAStep> ContinueRotation(CAObservation observation, CARotation rotation, bool trustOnly)
+    private static Decision<CARotationStep> ContinueRotation(
+        CAObservation observation,
+        CARotation rotation,
+        bool trustOnly
+    )
     {
         if (rotation.IsPromoting)
         {
-            return CAStep.Promote;
+            return CARotationStep.Promote;
         }
 
         if (!rotation.IsNextTrusted)
         {
-            return CAStep.Trust;
+            return CARotationStep.Trust;
         }
 
         if (!rotation.NewCAIsIssuer)
         {
-            CAStep? nextStep = trustOnly ? null : CAStep.Promote;
+            CARotationStep? nextStep = trustOnly ? null : CARotationStep.Promote;
             return ReloadServers(observation, [rotation.Previous, rotation.Next], nextStep);
         }
 
@@ -181,22 +185,32 @@ internal static class CAPlanner
         );
         if (!rotation.IsReissued || isPreviousCertificateInUse)
         {
-            return CAStep.Reissue;
+            return CARotationStep.Reissue;
         }
 
         return rotation.IsPreviousTrusted
-            ? ReloadServers(observation, expectedCAs: null, CAStep.Drop)
-            : ReloadServers(observation, [rotation.Next], CAStep.Complete);
+            ? ReloadServers(observation, expectedCAs: null, CARotationStep.Drop)
+            : ReloadServers(observation, [rotation.Next], CARotationStep.Complete);
     }
 
     /// <param name="expectedCAs">The subjects that each server must trust. Null if it only has to respond.</param>
-    private static Decision<CAStep> ReloadServers(CAObservation observation, string[]? expectedCAs, CAStep? nextStep)
+    private static Decision<CARotationStep> ReloadServers(
+        CAObservation observation,
+        string[]? expectedCAs,
+        CARotationStep? nextStep
+    )
     {
         LoadedFiles[] servers =
         [
             .. observation.Servers.Select(server => GetFileState(server, observation.Rotation!, expectedCAs)),
         ];
-        return ReloadPlanner.Decide(observation.Set, servers, "its previous CA certificates", CAStep.Reload, nextStep);
+        return ReloadPlanner.Decide(
+            observation.Set,
+            servers,
+            "its previous CA certificates",
+            CARotationStep.Reload,
+            nextStep
+        );
     }
 
     private static LoadedFiles GetFileState(ServerTrust server, CARotation rotation, string[]? expectedCAs)

@@ -1,7 +1,7 @@
 namespace ConsulPets.Security;
 
 /// <summary>A step of a certificate rotation. Each is one request and can be repeated.</summary>
-public enum CertificateStep
+internal enum CertificateRotationStep
 {
     /// <summary>Writes a new certificate and its key to the Secret, and marks the rotation as started.</summary>
     Issue,
@@ -36,7 +36,7 @@ internal static class CertificatePlanner
     private const string PreviousCertificate = "its previous certificate";
 
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
-    public static Decision<CertificateStep> Decide(CertificateObservation observation, bool isStarted)
+    public static Decision<CertificateRotationStep> Decide(CertificateObservation observation, bool isStarted)
     {
         if (observation.IsInProgress)
         {
@@ -44,8 +44,8 @@ internal static class CertificatePlanner
                 observation.Set,
                 GetFileStates(observation),
                 PreviousCertificate,
-                CertificateStep.Reload,
-                CertificateStep.Finish
+                CertificateRotationStep.Reload,
+                CertificateRotationStep.Finish
             );
         }
 
@@ -54,14 +54,14 @@ internal static class CertificatePlanner
             return new();
         }
 
-        return CertificateStep.Issue;
+        return CertificateRotationStep.Issue;
     }
 
     /// <summary>
     /// Makes the servers load a certificate that another tool has renewed. A server that does not respond reads it when
     /// it starts.
     /// </summary>
-    public static Decision<CertificateStep> Reload(CertificateObservation observation)
+    public static Decision<CertificateRotationStep> Reload(CertificateObservation observation)
     {
         LoadedFiles[] outdatedServers =
         [
@@ -76,7 +76,7 @@ internal static class CertificatePlanner
             observation.Set,
             outdatedServers,
             PreviousCertificate,
-            CertificateStep.Reload,
+            CertificateRotationStep.Reload,
             null
         );
     }
@@ -85,7 +85,7 @@ internal static class CertificatePlanner
     /// Decides what a restart needs first. Connections outlive a certificate, but a server that restarts rejects the
     /// others.
     /// </summary>
-    public static Decision<CertificateStep> DecideBeforeRestart(
+    public static Decision<CertificateRotationStep> DecideBeforeRestart(
         PetSetObservation set,
         IReadOnlyList<ObservedCertificate> certificatesInUse
     )
@@ -96,7 +96,7 @@ internal static class CertificatePlanner
             )
         )
         {
-            return CertificateStep.Reload;
+            return CertificateRotationStep.Reload;
         }
 
         ObservedCertificate? expiredCertificate = certificatesInUse.FirstOrDefault(certificate =>

@@ -14,22 +14,22 @@ internal static class GossipKeyOutline
                 otherSet.Key,
                 "its servers belong to the same Consul cluster"
             ));
-        (GossipKeyStep Step, ConsulPetStep Text)[] allSteps =
+        (GossipKeyRotationStep Step, ConsulPetStep Text)[] allSteps =
         [
-            (GossipKeyStep.Save, new("save a new key in the Secret", secret, "so that it cannot be lost")),
-            (GossipKeyStep.Install, new("install the new key in", set, "members accept both keys")),
-            (GossipKeyStep.Use, new("encrypt with the new key in", set, "after all members have it")),
+            (GossipKeyRotationStep.Save, new("save a new key in the Secret", secret, "so that it cannot be lost")),
+            (GossipKeyRotationStep.Install, new("install the new key in", set, "members accept both keys")),
+            (GossipKeyRotationStep.Use, new("encrypt with the new key in", set, "after all members have it")),
             (
-                GossipKeyStep.Promote,
+                GossipKeyRotationStep.Promote,
                 new("make the new key the current one in the Secret", secret, "after all members use it")
             ),
-            .. shareSteps.Select(static step => (GossipKeyStep.Share, step)),
-            (GossipKeyStep.Remove, new("remove the previous key from", set, "no member uses it")),
-            (GossipKeyStep.Finish, new("delete the previous key from the Secret", secret, "no member has it")),
+            .. shareSteps.Select(static step => (GossipKeyRotationStep.Share, step)),
+            (GossipKeyRotationStep.Remove, new("remove the previous key from", set, "no member uses it")),
+            (GossipKeyRotationStep.Finish, new("delete the previous key from the Secret", secret, "no member has it")),
         ];
-        GossipKeyStep firstStep = GossipKeyPlanner.Decide(observation, isStarted: false).Step
+        GossipKeyRotationStep firstStep = GossipKeyPlanner.Decide(observation, isStarted: false).Step
             ?? GetFirstStep(observation.StoredKeys);
-        if (firstStep == GossipKeyStep.Correct)
+        if (firstStep == GossipKeyRotationStep.Correct)
         {
             return [new("store the gossip key in use in the Secret", secret, "new servers need it to join")];
         }
@@ -39,7 +39,7 @@ internal static class GossipKeyOutline
         [
             .. allSteps
                 .SkipWhile(step => step.Step != firstStep)
-                .Where(step => !isPromoted || step.Step != GossipKeyStep.Promote)
+                .Where(step => !isPromoted || step.Step != GossipKeyRotationStep.Promote)
                 .Select(static step => step.Text),
         ];
     }
@@ -72,13 +72,13 @@ internal static class GossipKeyOutline
             set.PodsWithNeighbors.Any(pod => ServerMatcher.MatchMember(pod, set.Consul!.Members) == member);
     }
 
-    private static GossipKeyStep GetFirstStep(StoredGossipKeys keys)
+    private static GossipKeyRotationStep GetFirstStep(StoredGossipKeys keys)
     {
         if (keys.Previous is not null)
         {
-            return GossipKeyStep.Remove;
+            return GossipKeyRotationStep.Remove;
         }
 
-        return keys.Next is null ? GossipKeyStep.Save : GossipKeyStep.Install;
+        return keys.Next is null ? GossipKeyRotationStep.Save : GossipKeyRotationStep.Install;
     }
 }

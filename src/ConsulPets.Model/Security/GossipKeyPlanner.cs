@@ -3,7 +3,7 @@ using static System.FormattableString;
 namespace ConsulPets.Security;
 
 /// <summary>A step of a gossip key rotation. Each is one request and can be repeated.</summary>
-public enum GossipKeyStep
+internal enum GossipKeyRotationStep
 {
     /// <summary>Saves a new key in the Secret before any server has it, so that it cannot be lost.</summary>
     Save,
@@ -58,7 +58,7 @@ internal static class GossipKeyPlanner
     }
 
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
-    public static Decision<GossipKeyStep> Decide(GossipKeyObservation observation, bool isStarted)
+    public static Decision<GossipKeyRotationStep> Decide(GossipKeyObservation observation, bool isStarted)
     {
         if (CheckKeyringReadable(observation) is { } refusal)
         {
@@ -73,9 +73,9 @@ internal static class GossipKeyPlanner
         }
 
         // A server that starts without data reads its key from the Secret. With the previous key, it cannot join.
-        if (nextKey is not null && GetStepForNewKey(nextKey, observation.Pools) == GossipKeyStep.Promote)
+        if (nextKey is not null && GetStepForNewKey(nextKey, observation.Pools) == GossipKeyRotationStep.Promote)
         {
-            return GossipKeyStep.Promote;
+            return GossipKeyRotationStep.Promote;
         }
 
         if (previousKey is not null && observation.KeyInUse == currentKey)
@@ -84,7 +84,7 @@ internal static class GossipKeyPlanner
             {
                 if (keys is not null && keys.Current != currentKey)
                 {
-                    return new(GossipKeyStep.Share, otherSet);
+                    return new(GossipKeyRotationStep.Share, otherSet);
                 }
             }
         }
@@ -93,7 +93,7 @@ internal static class GossipKeyPlanner
         // not join.
         if (!isRotating && observation.KeyInUse is { } keyInUse && keyInUse != currentKey)
         {
-            return GossipKeyStep.Correct;
+            return GossipKeyRotationStep.Correct;
         }
 
         PlanRefusal? sharedKeyRefusal = CheckOtherDatacenters(observation);
@@ -107,7 +107,7 @@ internal static class GossipKeyPlanner
             // A rotation would update the entry for client agents too.
             bool canCorrectKeyring =
                 !isRotating && observation.StoredKeys.IsKeyringOutdated && observation.KeyInUse == currentKey;
-            return canCorrectKeyring ? GossipKeyStep.Correct : sharedKeyRefusal;
+            return canCorrectKeyring ? GossipKeyRotationStep.Correct : sharedKeyRefusal;
         }
 
         // A member that is unavailable now would return with its old keys.
@@ -128,7 +128,7 @@ internal static class GossipKeyPlanner
 
         if (observation.Pools.All(pool => pool.IsPrimaryOnAll(currentKey)))
         {
-            return GossipKeyStep.Save;
+            return GossipKeyRotationStep.Save;
         }
 
         return new PlanRefusal(
@@ -139,7 +139,7 @@ internal static class GossipKeyPlanner
         );
     }
 
-    private static Decision<GossipKeyStep> RetirePreviousKey(
+    private static Decision<GossipKeyRotationStep> RetirePreviousKey(
         GossipKeyObservation observation,
         string currentKey,
         string previousKey
@@ -148,26 +148,28 @@ internal static class GossipKeyPlanner
         if (observation.Pools.All(pool => pool.IsPrimaryOnAll(currentKey)))
         {
             bool isStillInstalled = observation.Pools.Any(pool => pool.Keys.ContainsKey(previousKey));
-            return isStillInstalled ? GossipKeyStep.Remove : GossipKeyStep.Finish;
+            return isStillInstalled ? GossipKeyRotationStep.Remove : GossipKeyRotationStep.Finish;
         }
 
         // A client agent that started during the rotation has both keys, and encrypts with the previous one.
         if (observation.KeyInUse is null && observation.Pools.All(pool => pool.IsInstalledOnAll(currentKey)))
         {
-            return GossipKeyStep.Use;
+            return GossipKeyRotationStep.Use;
         }
 
         return new(WaitReason: "some members do not use the new key yet");
     }
 
-    private static GossipKeyStep GetStepForNewKey(string nextKey, IReadOnlyList<GossipPool> pools)
+    private static GossipKeyRotationStep GetStepForNewKey(string nextKey, IReadOnlyList<GossipPool> pools)
     {
         if (!pools.All(pool => pool.IsInstalledOnAll(nextKey)))
         {
-            return GossipKeyStep.Install;
+            return GossipKeyRotationStep.Install;
         }
 
-        return pools.All(pool => pool.IsPrimaryOnAll(nextKey)) ? GossipKeyStep.Promote : GossipKeyStep.Use;
+        return pools.All(pool => pool.IsPrimaryOnAll(nextKey))
+            ? GossipKeyRotationStep.Promote
+            : GossipKeyRotationStep.Use;
     }
 
     private static PlanRefusal? CheckKeyringReadable(GossipKeyObservation observation)

@@ -24,27 +24,6 @@ public sealed record ConsulService : ClusterObject
     /// <summary>The name of the pet set. Null if the service was read with -Address.</summary>
     public required string? PetSet { get; init; }
 
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
     /// <summary>The value of -Address with which the service was read. Null for a pet set.</summary>
     public string? ConsulAddress { get; init; }
 
@@ -76,32 +55,11 @@ public sealed record ConsulServiceInstance : ClusterObject
     /// <summary>A line with the name and the output of each check that does not pass. Null if all pass.</summary>
     public string? Output { get; init; }
 
-    /// <summary>The name of the pet set. Null if the instance was read with -Address.</summary>
-    public required string? PetSet { get; init; }
-
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
     /// <summary>The tags of the instance.</summary>
     public TextList Tags { get; init; } = [];
+
+    /// <summary>The name of the pet set. Null if the instance was read with -Address.</summary>
+    public required string? PetSet { get; init; }
 
     /// <summary>The value of -Address with which the instance was read. Null for a pet set.</summary>
     public string? ConsulAddress { get; init; }

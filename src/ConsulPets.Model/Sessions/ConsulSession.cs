@@ -34,6 +34,9 @@ public sealed record ConsulSession : ClusterObject
     /// <summary>How the session connects: ApiProxy, PortForward, or Direct.</summary>
     public required string Via { get; init; }
 
+    /// <summary>The address of the local port, such as <c>http://127.0.0.1:8500</c>. Null if there is none.</summary>
+    public string? LocalAddress { get; init; }
+
     /// <summary>The name of the server that responded last.</summary>
     public string? Pet { get; init; }
 
@@ -48,28 +51,4 @@ public sealed record ConsulSession : ClusterObject
 
     /// <summary>When the session was opened.</summary>
     public required DateTime Opened { get; init; }
-
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
-    /// <summary>The address of the local port, such as <c>http://127.0.0.1:8500</c>. Null if there is none.</summary>
-    public string? LocalAddress { get; init; }
 }

@@ -7,6 +7,11 @@ public sealed record ConsulSnapshot : ClusterObject
     public required string Path { get; init; }
 
     /// <summary>
+    /// The file with the manifest of the pet set. Only an uploaded backup that was just saved has one.
+    /// </summary>
+    public string? ManifestPath { get; init; }
+
+    /// <summary>
     /// The pet set that the snapshot was saved from, or the one that the names of its servers suggest. Null if unknown.
     /// </summary>
     public string? PetSet { get; init; }
@@ -50,32 +55,6 @@ public sealed record ConsulSnapshot : ClusterObject
 
     /// <summary>Why the file is not valid. Null if it is.</summary>
     public string? Problem { get; init; }
-
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
-    /// <summary>
-    /// The file with the manifest of the pet set. Only an uploaded backup that was just saved has one.
-    /// </summary>
-    public string? ManifestPath { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => Path;

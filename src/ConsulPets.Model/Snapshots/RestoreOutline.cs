@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ConsulPets.Snapshots;
 
 /// <summary>The writes of a restore, in order.</summary>
-public enum RestoreStep
+internal enum RestoreStep
 {
     /// <summary>Restores the snapshot into a temporary server.</summary>
     Test,

@@ -76,11 +76,7 @@ internal sealed record SnapshotContent
             Tokens = Count(SnapshotRecordType.Token),
             Records = Records
                 .OrderBy(static pair => pair.Key)
-                .ToDictionary(
-                    static pair => SnapshotRecordType.GetName(pair.Key),
-                    static pair => pair.Value,
-                    SnapshotRecordType.NameComparer
-                ),
+                .ToDictionary(static pair => SnapshotRecordType.GetName(pair.Key), static pair => pair.Value),
             IsValid = Problem is null,
             Problem = Problem,
         };

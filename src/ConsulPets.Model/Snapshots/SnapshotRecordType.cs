@@ -75,24 +75,6 @@ internal static class SnapshotRecordType
     public static IReadOnlyList<byte> WrittenByUsers { get; } =
     [Key, PreparedQuery, Token, Policy, ConfigEntry, Role, BindingRule, AuthMethod, Peering, PeeringTrustBundle];
 
-    /// <summary>Also finds a type by the name that it has in an earlier version of ConsulPets.</summary>
-    public static IEqualityComparer<string> NameComparer { get; } =
-        EqualityComparer<string>.Create(
-            static (left, right) => ToCurrentName(left) == ToCurrentName(right),
-            static name => StringComparer.Ordinal.GetHashCode(ToCurrentName(name)!)
-        );
-
     public static string GetName(byte type) =>
         Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
-
-    private static string? ToCurrentName(string? name) =>
-        name switch
-        {
-            "KindServiceNames" => "KindServiceName",
-            "PeeringWrite" => "Peering",
-            "PeeringTrustBundleWrite" => "PeeringTrustBundle",
-            "PeeringSecretsWrite" => "PeeringSecret",
-            "Unknown(45)" => "FeatureGate",
-            _ => name,
-        };
 }

@@ -23,7 +23,7 @@ internal sealed record DataVolume(
 );
 
 /// <summary>The writes that change the size without a restart. Each can be repeated after a crash.</summary>
-public enum StorageStep
+internal enum StorageStep
 {
     /// <summary>Saves the new StatefulSet in a Secret.</summary>
     SaveStatefulSet,

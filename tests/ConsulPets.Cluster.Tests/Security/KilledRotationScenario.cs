@@ -60,8 +60,9 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
 
         Assert.Equal(
-            Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)]),
-            KilledProcess.RunToEnd(ns, "Update-ConsulGossipKey consul", nameof(GossipKeyStep.Finish)).Distinct()
+            Enum.GetNames<GossipKeyRotationStep>()
+                .Except([nameof(GossipKeyRotationStep.Correct), nameof(GossipKeyRotationStep.Share)]),
+            KilledProcess.RunToEnd(ns, "Update-ConsulGossipKey consul", nameof(GossipKeyRotationStep.Finish)).Distinct()
         );
         string keyring = ns.Api.GetConsul("consul-1", "operator/keyring").GetRawText();
         Assert.DoesNotContain(oldKey, keyring, StringComparison.Ordinal);
@@ -69,9 +70,9 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
 
         IReadOnlyList<PSObject> before = shell.Ok("Get-ConsulServerCertificate consul @kube").Output;
         Assert.Equal(
-            Enum.GetNames<CertificateStep>(),
+            Enum.GetNames<CertificateRotationStep>(),
             KilledProcess
-                .RunToEnd(ns, "Update-ConsulServerCertificate consul", Enum.GetNames<CertificateStep>()[^1])
+                .RunToEnd(ns, "Update-ConsulServerCertificate consul", Enum.GetNames<CertificateRotationStep>()[^1])
                 .Distinct()
         );
         IReadOnlyList<PSObject> after = shell.Ok("Get-ConsulServerCertificate consul @kube").Output;

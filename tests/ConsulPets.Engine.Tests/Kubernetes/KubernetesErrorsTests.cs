@@ -31,7 +31,7 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     [InlineData(500, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
     [InlineData(503, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
     [InlineData(504, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
-    public void Each_status_code_has_its_error_with_the_message_of_the_API_server(
+    internal void Each_status_code_has_its_error_with_the_message_of_the_API_server(
         int code,
         ErrorId errorId,
         ErrorKind kind

@@ -14,7 +14,7 @@ public class OperationObserverTests : FakeClusterTest
     [InlineData(OperationKind.Restart, 3, false)]
     [InlineData(OperationKind.Update, 3, false)]
     [InlineData(OperationKind.Resume, 3, false)]
-    public async Task Agents_are_asked_whether_they_leave_only_if_needed(OperationKind kind, int replicas, bool asks)
+    internal async Task Agents_are_asked_whether_they_leave_only_if_needed(OperationKind kind, int replicas, bool asks)
     {
         await UseNewClusterAsync(replicas);
         OperationObservation observation = await LookAsync(new OperationObserver(Lab.Cluster, kind));

@@ -23,7 +23,7 @@ public class OperationWriterTests : FakeClusterTest
     [InlineData(OperationStepKind.SetOnDelete, null, """{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}""")]
     [InlineData(OperationStepKind.SetReplicas, 4, """{"replicas":4}""")]
     [InlineData(OperationStepKind.WriteTemplate, null, """{"template":{"spec":{}}}""")]
-    public void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
+    internal void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
     {
         JsonObject patch = new OperationWriter(
             Lab.Cluster,
@@ -195,7 +195,7 @@ public class OperationWriterTests : FakeClusterTest
     [Theory]
     [InlineData(OperationKind.Resize)]
     [InlineData(OperationKind.Suspend)]
-    public async Task Every_agent_is_asked_if_servers_are_removed(OperationKind kind)
+    internal async Task Every_agent_is_asked_if_servers_are_removed(OperationKind kind)
     {
         Lab.Set.Consul.Views["consul-2"] =
         [

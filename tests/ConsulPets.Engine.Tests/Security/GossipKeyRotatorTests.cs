@@ -14,8 +14,8 @@ public class GossipKeyRotatorTests : FakeClusterTest
 
     private static readonly string[] Rotation =
     [
-        .. Enum.GetNames<GossipKeyStep>()
-            .Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)])
+        .. Enum.GetNames<GossipKeyRotationStep>()
+            .Except([nameof(GossipKeyRotationStep.Correct), nameof(GossipKeyRotationStep.Share)])
             .Select(static step => $"{step} consul"),
     ];
 
@@ -88,7 +88,7 @@ public class GossipKeyRotatorTests : FakeClusterTest
         StoreKey();
         Lab.Server.FailNext(3, "GET", ".*/v1/operator/keyring", 500, "WAN error: 2/3 nodes reported success");
         Assert.Equal(
-            GossipKeyStep.Save,
+            GossipKeyRotationStep.Save,
             (await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).PlanAsync(Token)).First.Step
         );
     }

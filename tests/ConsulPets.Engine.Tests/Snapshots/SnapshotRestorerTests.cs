@@ -118,7 +118,7 @@ public sealed class SnapshotRestorerTests
     [InlineData(RestoreStep.Record)]
     [InlineData(RestoreStep.Restore)]
     [InlineData(RestoreStep.Compare)]
-    public async Task Next_run_finishes_an_interrupted_restore_and_never_repeats_it(RestoreStep last)
+    internal async Task Next_run_finishes_an_interrupted_restore_and_never_repeats_it(RestoreStep last)
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
         await set.InterruptAsync(last);
@@ -139,7 +139,7 @@ public sealed class SnapshotRestorerTests
     [InlineData(RestoreStep.Record)]
     [InlineData(RestoreStep.Restore)]
     [InlineData(RestoreStep.Compare)]
-    public async Task Named_file_is_restored_after_an_interrupted_restore_of_another(RestoreStep last)
+    internal async Task Named_file_is_restored_after_an_interrupted_restore_of_another(RestoreStep last)
     {
         await using RestorableSet set = await RestorableSet.StartAsync(build: "2.1.0:abc");
         await set.InterruptAsync(last);

@@ -44,23 +44,19 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     }
 
     [Theory]
-    [InlineData(34, "KindServiceName", "KindServiceNames")]
-    [InlineData(35, "Peering", "PeeringWrite")]
-    [InlineData(38, "PeeringTrustBundle", "PeeringTrustBundleWrite")]
-    [InlineData(40, "PeeringSecret", "PeeringSecretsWrite")]
-    [InlineData(44, "Census", "Census")]
-    [InlineData(45, "FeatureGate", "Unknown(45)")]
-    public void Records_have_the_names_of_Consul_and_are_found_by_released_names(
-        byte type,
-        string name,
-        string released
-    )
+    [InlineData(34, "KindServiceName")]
+    [InlineData(35, "Peering")]
+    [InlineData(38, "PeeringTrustBundle")]
+    [InlineData(40, "PeeringSecret")]
+    [InlineData(44, "Census")]
+    [InlineData(45, "FeatureGate")]
+    public void Records_have_the_names_of_Consul(byte type, string name)
     {
         ConsulSnapshot snapshot = new ConsulPets.Snapshots.SnapshotContent
         {
             Records = new Dictionary<byte, int> { [type] = 2 },
         }.ToSnapshot(Target, 1);
-        Assert.Equal((name, 2), (Assert.Single(snapshot.Records.Keys), snapshot.Records[released]));
+        Assert.Equal((name, 2), (Assert.Single(snapshot.Records.Keys), snapshot.Records[name]));
     }
 
     [Fact]

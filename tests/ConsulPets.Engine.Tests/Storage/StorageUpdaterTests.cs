@@ -30,7 +30,7 @@ public sealed class StorageUpdaterTests : FakeClusterTest
     [Theory]
     [InlineData(OperationKind.Restart, StorageStep.ExpandVolume)]
     [InlineData(OperationKind.Reset, StorageStep.SaveStatefulSet)]
-    public async Task Volumes_can_be_expanded_during_an_unfinished_operation(OperationKind kind, StorageStep step)
+    internal async Task Volumes_can_be_expanded_during_an_unfinished_operation(OperationKind kind, StorageStep step)
     {
         Lab.Set.Change(set =>
             set["metadata"]!["annotations"] = GivenOperation.Annotations(GivenOperation.State(kind, "template"))

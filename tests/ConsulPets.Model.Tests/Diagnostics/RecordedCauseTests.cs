@@ -174,7 +174,7 @@ public sealed class RecordedCauseTests
     [InlineData("volume-on-deleted-node-2.1.0", OperationKind.Restart, true)]
     [InlineData("volume-on-deleted-node-2.1.0", OperationKind.Reset, false)]
     [InlineData("volume-not-writable-2.1.0", OperationKind.Restart, false)]
-    public void Command_warns_if_it_cannot_bring_a_server_back(string recording, OperationKind kind, bool warns)
+    internal void Command_warns_if_it_cannot_bring_a_server_back(string recording, OperationKind kind, bool warns)
     {
         PetSetObservation set = Diagnose(Read(recording)).Observation;
 

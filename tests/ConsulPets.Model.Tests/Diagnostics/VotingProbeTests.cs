@@ -46,7 +46,7 @@ public class VotingProbeTests
     [Theory]
     [InlineData(5, OperationStepKind.SetReplicas)]
     [InlineData(4, null)]
-    public void Resize_waits_for_the_probe_only_of_its_last_server(int target, OperationStepKind? step)
+    internal void Resize_waits_for_the_probe_only_of_its_last_server(int target, OperationStepKind? step)
     {
         OperationObservation observation = Given.Observation(
             Given.Healthy(4).Pod("consul-3", static pod => pod with { Ready = false })

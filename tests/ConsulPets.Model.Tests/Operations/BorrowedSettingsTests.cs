@@ -10,7 +10,7 @@ public class BorrowedSettingsTests
     [Theory]
     [InlineData(OperationStepKind.PauseCleanup, OperationStepKind.ResumeCleanup, "Set-ConsulAutopilot consul -Cleanup")]
     [InlineData(OperationStepKind.LeaveService, OperationStepKind.ReturnToService, "kubectl patch pod consul-2")]
-    public void Failed_run_warns_until_a_write_restores_the_setting(
+    internal void Failed_run_warns_until_a_write_restores_the_setting(
         OperationStepKind change,
         OperationStepKind restore,
         string fix

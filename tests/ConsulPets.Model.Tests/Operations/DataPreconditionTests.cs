@@ -132,7 +132,7 @@ public class DataPreconditionTests
 
     [Fact]
     public void Next_server_waits_for_the_comparison() =>
-        Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { WaitReason = "not yet" })).Precondition);
+        Assert.Equal(PreconditionKind.Data, Decide(AfterFirst(Equal with { WaitReason = "not yet" })).Precondition);
 
     [Fact]
     public void Server_that_lacks_data_rejoins_before_the_next_one_stops() =>

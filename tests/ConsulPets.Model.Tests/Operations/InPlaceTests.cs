@@ -116,7 +116,7 @@ public class InPlaceTests
             );
         var view = new OperationView(Update, Observation(set) with { CaughtUpServers = follows ? Names : [] });
         Assert.Equal(
-            isBack ? null : OperationGate.InPlace,
+            isBack ? null : PreconditionKind.InPlace,
             OperationPreconditions.Check(view, ServerChange.Continue)?.ToDecision(view).Precondition
         );
     }
@@ -187,7 +187,7 @@ public class InPlaceTests
         OperationObservation observation = AfterFirstServer();
         var view = new OperationView(Update, observation);
         Blocker? blocker = OperationPreconditions.Check(view, ServerChange.Replace, observation.Set.Pods[1]);
-        Assert.Equal(OperationGate.Pods, Assert.IsType<Blocker.Waiting>(blocker).Precondition);
+        Assert.Equal(PreconditionKind.Pods, Assert.IsType<Blocker.Waiting>(blocker).Precondition);
         observation = observation with
         {
             Set = observation.Set.Workload(static set => set with { UpdateRevision = "new" }),

@@ -15,7 +15,7 @@ public sealed class LaggingAutopilotTests : RestartTest
     {
         OperationDecision decision = DecideRestart(Lose(Given.Healthy(), "consul-1", status));
 
-        Assert.Equal(OperationGate.Quorum, decision.Precondition);
+        Assert.Equal(PreconditionKind.Quorum, decision.Precondition);
         Assert.Contains("consul-1 is not alive in gossip", decision.Message, StringComparison.Ordinal);
     }
 

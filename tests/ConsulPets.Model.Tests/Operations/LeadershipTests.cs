@@ -60,7 +60,7 @@ public class LeadershipTests
     [InlineData(OperationKind.Undo, "1.22.0", 2, 2, "replace consul-1")]
     [InlineData(OperationKind.Undo, "latest", 2, 0, "transfer leadership to consul-2")]
     [InlineData(OperationKind.Undo, "1.20.6", 2, 2, "transfer leadership to consul-0")]
-    public void Older_version_leads_while_images_differ(
+    internal void Older_version_leads_while_images_differ(
         OperationKind kind,
         string tag,
         int pending,

@@ -77,7 +77,7 @@ public sealed class LostVolumeTests
     [InlineData(1, false, OperationKind.Resize, false)]
     [InlineData(1, true, OperationKind.Restart, false)]
     [InlineData(3, false, OperationKind.Restart, false)]
-    public void Plan_notes_that_the_only_server_has_no_volume(
+    internal void Plan_notes_that_the_only_server_has_no_volume(
         int size,
         bool keepsData,
         OperationKind kind,

@@ -122,6 +122,6 @@ public class NonVoterTests
         Assert.Equal(PetSetStatus.Degraded, set.ToPetSet().Status);
         Assert.False(WaitRules.Evaluate(WaitCondition.Stable, set).IsMet);
         Assert.Equal("Failed", CheckInput.Of(set)["Voters"].Result);
-        Assert.Equal(OperationGate.Voters, Next(set, 4).Precondition);
+        Assert.Equal(PreconditionKind.Voters, Next(set, 4).Precondition);
     }
 }

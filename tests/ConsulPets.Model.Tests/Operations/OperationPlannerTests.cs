@@ -119,7 +119,7 @@ public class OperationPlannerTests : PlannerTest
     [Theory]
     [InlineData(true, OperationStepKind.SetMinQuorum)]
     [InlineData(false, OperationStepKind.ReleaseOperation)]
-    public void MinQuorum_is_raised_after_a_resize_if_Consul_supports_it(bool has, OperationStepKind last)
+    internal void MinQuorum_is_raised_after_a_resize_if_Consul_supports_it(bool has, OperationStepKind last)
     {
         OperationObservation observation = Observe() with
         {
@@ -153,7 +153,7 @@ public class OperationPlannerTests : PlannerTest
     [InlineData(OperationKind.Resize)]
     [InlineData(OperationKind.Suspend)]
     [InlineData(OperationKind.Resume)]
-    public void A_DaemonSet_cannot_be_resized(OperationKind kind) =>
+    internal void A_DaemonSet_cannot_be_resized(OperationKind kind) =>
         AssertRefused(
             ErrorId.DaemonSetHasNoSize,
             OperationPlanner.Decide(
@@ -268,9 +268,9 @@ public class OperationPlannerTests : PlannerTest
         {
             State = started.State! with { WrittenShape = started.State!.WrittenShape with { Replicas = 4 } },
         };
-        Assert.Equal(OperationGate.DeadServer, OperationPlanner.Decide(Resize(3), observation).Precondition);
+        Assert.Equal(PreconditionKind.DeadServer, OperationPlanner.Decide(Resize(3), observation).Precondition);
         Assert.Equal(
-            OperationGate.DeadServer,
+            PreconditionKind.DeadServer,
             OperationPlanner
                 .Decide(
                     Resize(3),

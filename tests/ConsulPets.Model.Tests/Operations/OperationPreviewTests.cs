@@ -35,7 +35,7 @@ public class OperationPreviewTests : PreviewTest
     [InlineData(OperationKind.Restart)]
     [InlineData(OperationKind.Update)]
     [InlineData(OperationKind.Suspend)]
-    public void A_plan_is_what_happens(OperationKind kind)
+    internal void A_plan_is_what_happens(OperationKind kind)
     {
         for (int variant = 0; variant < 48; variant++)
         {

@@ -142,9 +142,9 @@ public class ResizePlannerTests : SizeChangeTest
     }
 
     [Theory]
-    [InlineData("consul-0", OperationGate.Pods)]
-    [InlineData("consul-2", OperationGate.Pods)]
-    public void A_resize_does_not_start_before_the_set_is_healthy(string unhealthy, OperationGate precondition)
+    [InlineData("consul-0", PreconditionKind.Pods)]
+    [InlineData("consul-2", PreconditionKind.Pods)]
+    internal void A_resize_does_not_start_before_the_set_is_healthy(string unhealthy, PreconditionKind precondition)
     {
         OperationObservation observation = Observe(
             Given.Healthy().Pod(unhealthy, static pod => pod with { Ready = false })
@@ -164,7 +164,7 @@ public class ResizePlannerTests : SizeChangeTest
     [InlineData(OperationKind.Resize, 1, false)]
     [InlineData(OperationKind.Resume, 3, true)]
     [InlineData(OperationKind.Suspend, 0, false)]
-    public void An_update_can_replace_only_a_growing_resize(OperationKind kind, int to, bool begins)
+    internal void An_update_can_replace_only_a_growing_resize(OperationKind kind, int to, bool begins)
     {
         OperationDecision decision = OperationPlanner.Decide(Update, Unfinished(Given.Healthy(), kind, 3, to));
         Assert.Equal(begins, decision.Step?.Kind == OperationStepKind.FreezePartition);
@@ -174,7 +174,7 @@ public class ResizePlannerTests : SizeChangeTest
     [Theory]
     [InlineData(OperationKind.Resume, 5, "Resize-ConsulPetSet consul -Replicas 5")]
     [InlineData(OperationKind.Restart, 3, null)]
-    public void An_update_reports_the_servers_that_a_replaced_command_has_not_started(
+    internal void An_update_reports_the_servers_that_a_replaced_command_has_not_started(
         OperationKind kind,
         int target,
         string? command
@@ -222,7 +222,7 @@ public class ResizePlannerTests : SizeChangeTest
     [InlineData(5, 3, 5, OperationStepKind.SetReplicas, 4)]
     [InlineData(3, 3, 5, OperationStepKind.SetBootstrapExpect, 3)]
     [InlineData(3, 3, 3, OperationStepKind.ReleaseOperation, null)]
-    public void Bootstrap_expect_is_raised_before_growth_and_lowered_after_shrinking(
+    internal void Bootstrap_expect_is_raised_before_growth_and_lowered_after_shrinking(
         int now,
         int target,
         int expected,
@@ -366,6 +366,6 @@ public class ResizePlannerTests : SizeChangeTest
         );
     }
 
-    private static (OperationDecisionKind Kind, OperationGate? Precondition) Summarize(OperationDecision decision) =>
+    private static (OperationDecisionKind Kind, PreconditionKind? Precondition) Summarize(OperationDecision decision) =>
         (decision.Kind, decision.Precondition);
 }

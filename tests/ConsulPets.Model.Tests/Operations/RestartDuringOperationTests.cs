@@ -12,7 +12,7 @@ public class RestartDuringOperationTests : RestartTest
     [InlineData(OperationKind.Resume)]
     [InlineData(OperationKind.Update)]
     [InlineData(OperationKind.Restart)]
-    public void An_unhealthy_server_can_restart_during_another_operation(OperationKind kind)
+    internal void An_unhealthy_server_can_restart_during_another_operation(OperationKind kind)
     {
         OperationRequest operation = Restart("consul-1") with
         {
@@ -26,19 +26,19 @@ public class RestartDuringOperationTests : RestartTest
         );
 
         Assert.Equal(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             OperationPlanner
                 .Decide(operation, Change(observation, static set => Stopping(set, "consul-1")))
                 .Precondition
         );
         Assert.Equal(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             OperationPlanner
                 .Decide(operation, Change(observation, static set => set.WithoutPod("consul-1")))
                 .Precondition
         );
         Assert.Equal(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             OperationPlanner
                 .Decide(operation, Change(observation, static set => Replaced(set, "consul-1")))
                 .Precondition
@@ -103,7 +103,7 @@ public class RestartDuringOperationTests : RestartTest
     [Fact]
     public void A_restart_during_another_operation_waits_for_stopping_servers() =>
         Assert.Equal(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             OperationPlanner
                 .Decide(
                     Restart("consul-1"),
@@ -116,7 +116,7 @@ public class RestartDuringOperationTests : RestartTest
     [Theory]
     [InlineData("consul-2", OperationStepKind.FreezePartition)]
     [InlineData("consul-1", OperationStepKind.DeletePod)]
-    public void A_restart_during_an_update_withdraws_the_order_to_replace_another_server(
+    internal void A_restart_during_an_update_withdraws_the_order_to_replace_another_server(
         string ordered,
         OperationStepKind step
     )

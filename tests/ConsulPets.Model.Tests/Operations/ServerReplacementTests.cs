@@ -6,19 +6,19 @@ namespace ConsulPets.Model.Tests.Operations;
 public class ServerReplacementTests : PlannerTest
 {
     [Theory]
-    [InlineData("the controller is behind", OperationGate.Controller)]
-    [InlineData("a pod stops", OperationGate.Pods)]
-    [InlineData("a pod is missing", OperationGate.Pods)]
-    [InlineData("a pod is not ready", OperationGate.Pods)]
-    [InlineData("a voter is unhealthy", OperationGate.Voters)]
-    [InlineData("a pet does not vote yet", OperationGate.Voters)]
-    [InlineData("a dead voter nobody knows", OperationGate.Voters)]
-    [InlineData("gossip doubts", OperationGate.Voters)]
-    [InlineData("healthy for a moment only", OperationGate.Stable)]
-    [InlineData("nobody says since when", OperationGate.Stable)]
-    [InlineData("autopilot is not to be read", OperationGate.Stable)]
-    [InlineData("no leader", OperationGate.KnownState)]
-    public void An_operation_waits_between_servers_until_all_are_healthy(string state, OperationGate precondition)
+    [InlineData("the controller is behind", PreconditionKind.Controller)]
+    [InlineData("a pod stops", PreconditionKind.Pods)]
+    [InlineData("a pod is missing", PreconditionKind.Pods)]
+    [InlineData("a pod is not ready", PreconditionKind.Pods)]
+    [InlineData("a voter is unhealthy", PreconditionKind.Voters)]
+    [InlineData("a pet does not vote yet", PreconditionKind.Voters)]
+    [InlineData("a dead voter nobody knows", PreconditionKind.Voters)]
+    [InlineData("gossip doubts", PreconditionKind.Voters)]
+    [InlineData("healthy for a moment only", PreconditionKind.Stable)]
+    [InlineData("nobody says since when", PreconditionKind.Stable)]
+    [InlineData("autopilot is not to be read", PreconditionKind.Stable)]
+    [InlineData("no leader", PreconditionKind.KnownState)]
+    internal void An_operation_waits_between_servers_until_all_are_healthy(string state, PreconditionKind precondition)
     {
         OperationObservation started = Start(Restart, Observe());
         OperationObservation observation = state switch
@@ -191,7 +191,7 @@ public class ServerReplacementTests : PlannerTest
                 )
         );
         OperationDecision decision = OperationPlanner.Decide(Update, observation);
-        Assert.Equal(OperationGate.Pods, decision.Precondition);
+        Assert.Equal(PreconditionKind.Pods, decision.Precondition);
         Assert.DoesNotContain("-UnhealthyFirst", decision.Message, StringComparison.Ordinal);
     }
 

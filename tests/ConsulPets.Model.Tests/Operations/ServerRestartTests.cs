@@ -52,7 +52,7 @@ public class ServerRestartTests : RestartTest
     [InlineData(OperationKind.Restart, true)]
     [InlineData(OperationKind.Reset, true)]
     [InlineData(OperationKind.Restart, false)]
-    public void A_server_is_not_stopped_if_Kubernetes_would_reject_its_new_Pod(OperationKind kind, bool runs)
+    internal void A_server_is_not_stopped_if_Kubernetes_would_reject_its_new_Pod(OperationKind kind, bool runs)
     {
         OperationRequest operation = Restart("consul-1") with
         {
@@ -78,7 +78,7 @@ public class ServerRestartTests : RestartTest
     [InlineData(OperationKind.Reset, true, false, null)]
     [InlineData(OperationKind.Restart, true, true, null)]
     [InlineData(OperationKind.Restart, false, true, ErrorId.ConsulPermissionDenied)]
-    public void A_healthy_server_keeps_its_data_while_its_gossip_key_is_unknown(
+    internal void A_healthy_server_keeps_its_data_while_its_gossip_key_is_unknown(
         OperationKind kind,
         bool keepsData,
         bool isHealthy,
@@ -226,13 +226,13 @@ public class ServerRestartTests : RestartTest
     }
 
     [Theory]
-    [InlineData("stopping", OperationGate.Pods)]
-    [InlineData("not made again", OperationGate.Pods)]
-    [InlineData("not ready", OperationGate.Pods)]
-    [InlineData("not healthy", OperationGate.Pods)]
-    [InlineData("no voter yet", OperationGate.Pods)]
-    [InlineData("healthy for a moment only", OperationGate.Stable)]
-    public void A_server_restarts_only_after_the_previous_one_is_healthy(string state, OperationGate precondition)
+    [InlineData("stopping", PreconditionKind.Pods)]
+    [InlineData("not made again", PreconditionKind.Pods)]
+    [InlineData("not ready", PreconditionKind.Pods)]
+    [InlineData("not healthy", PreconditionKind.Pods)]
+    [InlineData("no voter yet", PreconditionKind.Pods)]
+    [InlineData("healthy for a moment only", PreconditionKind.Stable)]
+    internal void A_server_restarts_only_after_the_previous_one_is_healthy(string state, PreconditionKind precondition)
     {
         OperationRequest operation = Restart(Two);
         OperationObservation started = Start(operation, Given.Healthy(5));

@@ -21,7 +21,7 @@ public class ServiceMembershipTests
     [InlineData(600, null)]
     [InlineData(700, OperationStepKind.RestartInPlace)]
     [InlineData(2000, OperationStepKind.RestartInPlace)]
-    public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int milliseconds, OperationStepKind? next)
+    internal void Server_stops_only_after_the_nodes_have_had_time_to_notice(int milliseconds, OperationStepKind? next)
     {
         OperationObservation observation = Started();
         DateTimeOffset leftAt = observation.Set.ObservedAt.AddMilliseconds(-milliseconds);
@@ -196,7 +196,7 @@ public class ServiceMembershipTests
             ),
         };
 
-        Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, observation).Precondition);
+        Assert.Equal(PreconditionKind.InPlace, OperationPlanner.Decide(Restart, observation).Precondition);
     }
 
     [Fact]

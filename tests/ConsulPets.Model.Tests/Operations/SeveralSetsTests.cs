@@ -52,11 +52,11 @@ public class SeveralSetsTests
         OperationState state = Decide(restart, Zones()).Step!.State!;
         Assert.Equal(OperationDecisionKind.Step, Decide(restart, Zones(), state).Kind);
         Assert.Equal(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             Decide(restart, Zones(static pod => pod with { Deleting = true }), state).Precondition
         );
         Assert.Equal(
-            OperationGate.Voters,
+            PreconditionKind.Voters,
             Decide(restart, Zones(static pod => pod with { Ready = false }), state).Precondition
         );
     }

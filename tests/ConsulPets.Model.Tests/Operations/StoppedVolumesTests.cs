@@ -52,7 +52,7 @@ public class StoppedVolumesTests
     [InlineData(OperationKind.Resume, 0, 3, null, "data-consul-0, data-consul-1, data-consul-2")]
     [InlineData(OperationKind.Resume, 0, 3, 3.0, null)]
     [InlineData(OperationKind.Resize, 3, 5, null, "data-consul-3, data-consul-4")]
-    public void Consul_is_made_to_accept_old_volumes_once_before_its_servers_start(
+    internal void Consul_is_made_to_accept_old_volumes_once_before_its_servers_start(
         OperationKind kind,
         int now,
         int target,
@@ -77,7 +77,7 @@ public class StoppedVolumesTests
     [Theory]
     [InlineData(OperationKind.Resize)]
     [InlineData(OperationKind.Restart)]
-    public void Consul_is_made_to_accept_the_volume_of_a_crashing_server(OperationKind kind)
+    internal void Consul_is_made_to_accept_the_volume_of_a_crashing_server(OperationKind kind)
     {
         PetSetObservation set = Given
             .Healthy()

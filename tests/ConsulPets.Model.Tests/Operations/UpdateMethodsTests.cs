@@ -229,7 +229,7 @@ public class UpdateMethodsTests
     [Theory]
     [InlineData(true, OperationStepKind.DeletePod)]
     [InlineData(false, null)]
-    public void Rollout_does_not_wait_for_minReadySeconds_after_it_has_seen_the_vote(
+    internal void Rollout_does_not_wait_for_minReadySeconds_after_it_has_seen_the_vote(
         bool waitsOnlyForVote,
         OperationStepKind? step
     )
@@ -245,7 +245,7 @@ public class UpdateMethodsTests
     [Theory]
     [InlineData(OperationKind.Update, "template-2")]
     [InlineData(OperationKind.Restart, null)]
-    public void Server_that_hangs_in_its_shutdown_gets_a_new_Pod(OperationKind kind, string? template)
+    internal void Server_that_hangs_in_its_shutdown_gets_a_new_Pod(OperationKind kind, string? template)
     {
         OperationRequest request = Update with { Kind = kind, TemplateHash = template };
         PetSetObservation set = Hanging(request.RunId);

@@ -58,7 +58,7 @@ public class QuorumRepairPlannerTests
     [InlineData("consul-1", true, QuorumRepairStep.RestartServer, "consul-1")]
     [InlineData("consul-0", true, QuorumRepairStep.RemovePeersFile, "consul-0")]
     [InlineData("consul-0", false, QuorumRepairStep.StartRepair, "consul-1")]
-    public void Only_the_survivor_with_the_newest_log_becomes_the_only_voter(
+    internal void Only_the_survivor_with_the_newest_log_becomes_the_only_voter(
         string? repaired,
         bool file,
         QuorumRepairStep step,

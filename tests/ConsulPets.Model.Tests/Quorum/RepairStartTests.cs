@@ -163,7 +163,7 @@ public sealed class RepairStartTests
     [Theory]
     [InlineData(false, QuorumRepairStep.JoinServers)]
     [InlineData(true, QuorumRepairStep.StartRepair)]
-    public void Empty_servers_that_could_bootstrap_must_meet_the_survivor_first(bool haveMet, QuorumRepairStep step)
+    internal void Empty_servers_that_could_bootstrap_must_meet_the_survivor_first(bool haveMet, QuorumRepairStep step)
     {
         IEnumerable<ObservedServer> emptyServers = Voters[1..]
             .Select(Empty)

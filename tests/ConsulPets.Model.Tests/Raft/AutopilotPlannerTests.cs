@@ -74,67 +74,31 @@ public class AutopilotPlannerTests
         );
     }
 
-    public static TheoryData<AutopilotChange, bool> Values =>
-        new()
-        {
-            { new AutopilotChange(), false },
-            {
-                new AutopilotChange { MinQuorum = -1 },
-                false
-            },
-            {
-                new AutopilotChange { MinQuorum = 0 },
-                true
-            },
-            {
-                new AutopilotChange { MaxTrailingLogs = -1 },
-                false
-            },
-            {
-                new AutopilotChange { MaxTrailingLogs = 0 },
-                true
-            },
-            {
-                new AutopilotChange { LastContactThreshold = TimeSpan.Zero },
-                false
-            },
-            {
-                new AutopilotChange { LastContactThreshold = TimeSpan.FromTicks(200) },
-                false
-            },
-            {
-                new AutopilotChange { LastContactThreshold = TimeSpan.FromSeconds(-1) },
-                false
-            },
-            {
-                new AutopilotChange { LastContactThreshold = TimeSpan.FromMilliseconds(1) },
-                true
-            },
-            {
-                new AutopilotChange { ServerStabilizationTime = TimeSpan.Zero },
-                true
-            },
-            {
-                new AutopilotChange { ServerStabilizationTime = TimeSpan.FromTicks(10) },
-                false
-            },
-            {
-                new AutopilotChange { ServerStabilizationTime = TimeSpan.FromSeconds(-1) },
-                false
-            },
-            {
-                new AutopilotChange { CleanupDeadServers = false },
-                true
-            },
-        };
-
-    [Theory]
-    [MemberData(nameof(Values))]
-    public void Invalid_values_are_refused_without_a_cluster(AutopilotChange change, bool isUsable)
+    [Fact]
+    public void Invalid_values_are_refused_without_a_cluster()
     {
-        PlanRefusal? refusal = AutopilotPlanner.CheckValues(change);
-        Assert.Equal(isUsable ? null : ErrorId.AutopilotValueInvalid, refusal?.ErrorId);
-        Assert.Equal(refusal, AutopilotPlanner.Plan("t", change, Settings, 3).Refusal);
+        (AutopilotChange Change, bool IsUsable)[] cases =
+        [
+            (new(), false),
+            (new() { MinQuorum = -1 }, false),
+            (new() { MinQuorum = 0 }, true),
+            (new() { MaxTrailingLogs = -1 }, false),
+            (new() { MaxTrailingLogs = 0 }, true),
+            (new() { LastContactThreshold = TimeSpan.Zero }, false),
+            (new() { LastContactThreshold = TimeSpan.FromTicks(200) }, false),
+            (new() { LastContactThreshold = TimeSpan.FromSeconds(-1) }, false),
+            (new() { LastContactThreshold = TimeSpan.FromMilliseconds(1) }, true),
+            (new() { ServerStabilizationTime = TimeSpan.Zero }, true),
+            (new() { ServerStabilizationTime = TimeSpan.FromTicks(10) }, false),
+            (new() { ServerStabilizationTime = TimeSpan.FromSeconds(-1) }, false),
+            (new() { CleanupDeadServers = false }, true),
+        ];
+        Assert.All(cases, static item =>
+        {
+            PlanRefusal? refusal = AutopilotPlanner.CheckValues(item.Change);
+            Assert.Equal(item.IsUsable ? null : ErrorId.AutopilotValueInvalid, refusal?.ErrorId);
+            Assert.Equal(refusal, AutopilotPlanner.Plan("t", item.Change, Settings, 3).Refusal);
+        });
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public class CAPlannerTests
                 ],
                 []
             );
-            Decision<CAStep> decision = CAPlanner.Decide(observation, isStarted, trustOnly: false);
+            Decision<CARotationStep> decision = CAPlanner.Decide(observation, isStarted, trustOnly: false);
             if (decision.IsDone)
             {
                 break;
@@ -67,30 +67,30 @@ public class CAPlannerTests
             isStarted = true;
             switch (decision.Step)
             {
-                case CAStep.Save:
+                case CARotationStep.Save:
                     rotation = Trusting with { IsNextTrusted = false };
                     break;
-                case CAStep.Trust:
+                case CARotationStep.Trust:
                     rotation = Trusting;
                     files.CAs = ["old", "new"];
                     break;
-                case CAStep.Promote:
+                case CARotationStep.Promote:
                     rotation = Trusting with { NewCAIsIssuer = true };
                     break;
-                case CAStep.Reissue:
+                case CARotationStep.Reissue:
                     rotation = rotation! with { IsReissued = true };
                     files.Issuer = "new";
                     Mount(random.Next(3));
                     Load(random.Next(3));
                     break;
-                case CAStep.Drop:
+                case CARotationStep.Drop:
                     rotation = rotation! with { IsPreviousTrusted = false };
                     files.CAs = ["new"];
                     break;
-                case CAStep.Complete:
+                case CARotationStep.Complete:
                     rotation = null;
                     break;
-                case CAStep.Reload:
+                case CARotationStep.Reload:
                     Load(int.Parse(decision.Target![^1..], null));
                     break;
                 default:
@@ -124,7 +124,7 @@ public class CAPlannerTests
     {
         CAObservation observation = Observe(Trusting, ["old", "new"], ["new", "other", "old"], ["old", "new"]);
         Assert.True(CAPlanner.Decide(observation, isStarted: true, trustOnly: true).IsDone);
-        Assert.Equal(CAStep.Promote, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
+        Assert.Equal(CARotationStep.Promote, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
         Assert.Contains(
             "2 of 3",
             CAPlanner.Decide(Observe(Trusting, ["old", "new"], ["old", "new"]), true, false).WaitReason,
@@ -143,7 +143,7 @@ public class CAPlannerTests
                 .WaitReason
         );
         Assert.Equal(
-            CAStep.Promote,
+            CARotationStep.Promote,
             CAPlanner.Decide(Observe(same, ["old", "old"], ["old", "old"], ["old", "old"]), true, false).Step
         );
     }
@@ -159,7 +159,7 @@ public class CAPlannerTests
         PlanRefusal refusal = CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal!;
         Assert.Equal(ErrorId.CAHasClients, refusal.ErrorId);
         Assert.EndsWith("clients of 'consul': worker-1-virtual.", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(CAStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
+        Assert.Equal(CARotationStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
         Assert.Null(
             CAPlanner.Decide(observation with { Rotation = Trusting }, isStarted: false, trustOnly: false).Refusal
         );
@@ -197,7 +197,7 @@ public class CAPlannerTests
             ErrorId.CAHasClients,
             CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal?.ErrorId
         );
-        Assert.Equal(CAStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
+        Assert.Equal(CARotationStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public class CAPlannerTests
             StringComparison.Ordinal
         );
         Assert.Equal(
-            CAStep.Save,
+            CARotationStep.Save,
             CAPlanner.Decide(observation with { IsExpired = true }, isStarted: false, trustOnly: false).Step
         );
     }
@@ -230,7 +230,7 @@ public class CAPlannerTests
     public void Interrupted_promotion_is_completed_first()
     {
         CAObservation observation = Observe(Trusting with { IsPromoting = true }, ["old"], ["old"], ["old"]);
-        Assert.Equal(CAStep.Promote, CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Step);
+        Assert.Equal(CARotationStep.Promote, CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Step);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public class CAPlannerTests
     {
         CARotation restored = Trusting with { NewCAIsIssuer = true, IsReissued = true, IsNextTrusted = false };
         Assert.Equal(
-            CAStep.Trust,
+            CARotationStep.Trust,
             CAPlanner.Decide(Observe(restored, ["new"], ["new"], ["new"]), isStarted: true, trustOnly: false).Step
         );
     }
@@ -247,7 +247,7 @@ public class CAPlannerTests
     public void Suspended_set_gets_a_certificate_from_the_new_CA()
     {
         var observation = new CAObservation(Given.Healthy(0), Trusting with { NewCAIsIssuer = true }, [], []);
-        Assert.Equal(CAStep.Reissue, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
+        Assert.Equal(CARotationStep.Reissue, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
     }
 
     [Fact]
@@ -261,7 +261,7 @@ public class CAPlannerTests
         );
         ServerTrust updated = observation.Servers[0] with { Server = "consul-1", IsLoaded = false };
         observation = observation with { Servers = [observation.Servers[0], updated, observation.Servers[2]] };
-        Decision<CAStep> decision = CAPlanner.Decide(observation, isStarted: false, trustOnly: false);
-        Assert.Equal((CAStep.Reload, "consul-1"), (decision.Step, decision.Target));
+        Decision<CARotationStep> decision = CAPlanner.Decide(observation, isStarted: false, trustOnly: false);
+        Assert.Equal((CARotationStep.Reload, "consul-1"), (decision.Step, decision.Target));
     }
 }

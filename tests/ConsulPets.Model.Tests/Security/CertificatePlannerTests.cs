@@ -14,9 +14,9 @@ public class CertificatePlannerTests
     [Fact]
     public void A_rotation_starts_with_a_new_certificate_and_ends_when_all_servers_use_it()
     {
-        Assert.Equal(CertificateStep.Issue, CertificatePlanner.Decide(Observe(false), isStarted: false).Step);
+        Assert.Equal(CertificateRotationStep.Issue, CertificatePlanner.Decide(Observe(false), isStarted: false).Step);
         Assert.Equal(
-            CertificateStep.Finish,
+            CertificateRotationStep.Finish,
             CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new"), Pet(2, "new")), isStarted: true).Step
         );
         Assert.True(CertificatePlanner.Decide(Observe(false), isStarted: true).IsDone);
@@ -33,7 +33,7 @@ public class CertificatePlannerTests
         string? told
     )
     {
-        Decision<CertificateStep> decision = CertificatePlanner.Decide(
+        Decision<CertificateRotationStep> decision = CertificatePlanner.Decide(
             Observe(true, Pet(0, "new"), Pet(1, serial, secondsAgo), Pet(2, "new")),
             isStarted: true
         );
@@ -56,7 +56,7 @@ public class CertificatePlannerTests
     [InlineData(-1, false, "CertificateExpired")]
     public void Restart_first_needs_a_certificate_that_lasts(int hours, bool isRenewed, string expected)
     {
-        Decision<CertificateStep> decision = CertificatePlanner.DecideBeforeRestart(
+        Decision<CertificateRotationStep> decision = CertificatePlanner.DecideBeforeRestart(
             Given.Healthy(),
             [new("consul-0", Given.Now.AddHours(hours)) { IsRenewed = isRenewed }]
         );
@@ -65,12 +65,15 @@ public class CertificatePlannerTests
     }
 
     [Theory]
-    [InlineData("old", CertificateStep.Reload)]
+    [InlineData("old", CertificateRotationStep.Reload)]
     [InlineData("new", null)]
     [InlineData(null, null)]
-    public void Renewed_certificate_is_loaded_by_the_servers_that_respond(string? shown, CertificateStep? step)
+    internal void Renewed_certificate_is_loaded_by_the_servers_that_respond(
+        string? shown,
+        CertificateRotationStep? step
+    )
     {
-        Decision<CertificateStep> decision = CertificatePlanner.Reload(
+        Decision<CertificateRotationStep> decision = CertificatePlanner.Reload(
             new(Given.Healthy(), "new", IsInProgress: false, [new("consul-0", shown, null)])
         );
 

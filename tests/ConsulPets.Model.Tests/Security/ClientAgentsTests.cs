@@ -45,7 +45,7 @@ public class ClientAgentsTests
         };
     }
 
-    private static Decision<CAStep> Decide(CAObservation observation) =>
+    private static Decision<CARotationStep> Decide(CAObservation observation) =>
         CAPlanner.Decide(observation, isStarted: true, trustOnly: false);
 
     [Fact]
@@ -70,15 +70,15 @@ public class ClientAgentsTests
             Decide(Observe(Trusting, Distrusting)).Refusal?.RecommendedAction,
             StringComparison.Ordinal
         );
-        Assert.Equal(CAStep.Drop, Decide(Observe(Reissued, Distrusting)).Step);
+        Assert.Equal(CARotationStep.Drop, Decide(Observe(Reissued, Distrusting)).Step);
     }
 
     [Fact]
     public void Agents_of_the_chart_stop_the_rotation_only_when_a_restart_gives_them_a_new_certificate()
     {
-        Assert.Equal(CAStep.Promote, Decide(Observe(Trusting, Outdated, isChart: true)).Step);
+        Assert.Equal(CARotationStep.Promote, Decide(Observe(Trusting, Outdated, isChart: true)).Step);
         Assert.Equal(
-            CAStep.Reissue,
+            CARotationStep.Reissue,
             Decide(Observe(Trusting with { NewCAIsIssuer = true }, Outdated, isChart: true)).Step
         );
         Assert.StartsWith(
@@ -92,8 +92,11 @@ public class ClientAgentsTests
     public void Agents_do_not_stop_a_run_that_cannot_harm_them()
     {
         Assert.True(CAPlanner.Decide(Observe(Trusting, Outdated), isStarted: true, trustOnly: true).IsDone);
-        Assert.Equal(CAStep.Promote, Decide(Observe(Trusting, Outdated with { HasPreviousCertificate = false })).Step);
-        Assert.Equal(CAStep.Promote, Decide(Observe(Trusting, Outdated) with { IsExpired = true }).Step);
+        Assert.Equal(
+            CARotationStep.Promote,
+            Decide(Observe(Trusting, Outdated with { HasPreviousCertificate = false })).Step
+        );
+        Assert.Equal(CARotationStep.Promote, Decide(Observe(Trusting, Outdated) with { IsExpired = true }).Step);
         Assert.Null(Decide(Observe(Reissued with { IsPreviousTrusted = false }, Outdated)).Refusal);
     }
 

@@ -30,27 +30,21 @@ public class GossipKeyPlannerTests
         Begun = new("a", "b", null),
         Promoted = new("b", null, "a");
 
-    public static TheoryData<string, GossipKeyStep?> Looks() =>
-        new()
-        {
-            { "at rest", GossipKeyStep.Save },
-            { "nobody has the new one", GossipKeyStep.Install },
-            { "one lacks the new one", GossipKeyStep.Install },
-            { "all have it", GossipKeyStep.Use },
-            { "one does not use it", GossipKeyStep.Use },
-            { "all use it", GossipKeyStep.Promote },
-            { "promoted", GossipKeyStep.Remove },
-            { "one has the former one", GossipKeyStep.Remove },
-            { "promoted, and one uses the former one", GossipKeyStep.Use },
-            { "promoted, and all use the previous one", null },
-            { "nobody has the former one", GossipKeyStep.Finish },
-        };
-
     [Theory]
-    [MemberData(nameof(Looks))]
-    public void A_key_is_used_after_all_members_have_it_and_removed_after_none_uses_it(
+    [InlineData("at rest", GossipKeyRotationStep.Save)]
+    [InlineData("nobody has the new one", GossipKeyRotationStep.Install)]
+    [InlineData("one lacks the new one", GossipKeyRotationStep.Install)]
+    [InlineData("all have it", GossipKeyRotationStep.Use)]
+    [InlineData("one does not use it", GossipKeyRotationStep.Use)]
+    [InlineData("all use it", GossipKeyRotationStep.Promote)]
+    [InlineData("promoted", GossipKeyRotationStep.Remove)]
+    [InlineData("one has the former one", GossipKeyRotationStep.Remove)]
+    [InlineData("promoted, and one uses the former one", GossipKeyRotationStep.Use)]
+    [InlineData("promoted, and all use the previous one", null)]
+    [InlineData("nobody has the former one", GossipKeyRotationStep.Finish)]
+    internal void A_key_is_used_after_all_members_have_it_and_removed_after_none_uses_it(
         string state,
-        GossipKeyStep? step
+        GossipKeyRotationStep? step
     )
     {
         (string, int)[] both = [("a", 3), ("b", 3)];
@@ -68,7 +62,7 @@ public class GossipKeyPlannerTests
             "promoted, and all use the previous one" => Observe(Promoted, both, ("a", 3)),
             _ => Observe(Promoted, [("b", 3)], ("b", 3)),
         };
-        Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: false);
+        Decision<GossipKeyRotationStep> decision = GossipKeyPlanner.Decide(observation, isStarted: false);
         Assert.Equal(step, decision.Step);
         Assert.Equal(step is null, decision.WaitReason is not null);
         Assert.False(decision.IsDone);
@@ -82,7 +76,7 @@ public class GossipKeyPlannerTests
             [Pool(true, 3, [("a", 3)], ("a", 3)), Pool(false, 3, [("a", 3), ("b", 3)], ("a", 3))],
             Begun
         );
-        Assert.Equal(GossipKeyStep.Install, GossipKeyPlanner.Decide(observation, isStarted: false).Step);
+        Assert.Equal(GossipKeyRotationStep.Install, GossipKeyPlanner.Decide(observation, isStarted: false).Step);
     }
 
     [Fact]
@@ -120,7 +114,7 @@ public class GossipKeyPlannerTests
             },
             _ => observation with { Set = observation.Set.NoLeader() },
         };
-        Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: true);
+        Decision<GossipKeyRotationStep> decision = GossipKeyPlanner.Decide(observation, isStarted: true);
         Assert.Null(decision.Step);
         Assert.NotNull(decision.WaitReason);
     }
@@ -133,7 +127,7 @@ public class GossipKeyPlannerTests
     {
         GossipKeyObservation observation = Observe(Begun, [("a", 3), ("b", 3)], ("b", 3));
         GossipKeyObservation without = observation with { Set = observation.Set.WithoutPod("consul-1") };
-        Assert.Equal(GossipKeyStep.Promote, GossipKeyPlanner.Decide(without, isStarted: true).Step);
+        Assert.Equal(GossipKeyRotationStep.Promote, GossipKeyPlanner.Decide(without, isStarted: true).Step);
     }
 
     /// <summary>
@@ -146,7 +140,7 @@ public class GossipKeyPlannerTests
         GossipKeyObservation observation = Observe(Rest, [("x", 3)], ("x", 3));
         observation = observation with { Set = observation.Set.WithoutPod("consul-1") };
         Assert.Equal(
-            (GossipKeyStep.Correct, "x"),
+            (GossipKeyRotationStep.Correct, "x"),
             (GossipKeyPlanner.Decide(observation, isStarted: false).Step, observation.KeyInUse)
         );
         Assert.Single(GossipKeyOutline.GetSteps(observation));
@@ -188,7 +182,7 @@ public class GossipKeyPlannerTests
     {
         GossipKeyObservation observation = Observe(Rest, [("a", 3)], ("a", 3));
         GossipPool small = Pool(false, 1, [("a", 1)], ("a", 1)) with { Members = [Given.Member("web-1")] };
-        Assert.Equal(GossipKeyStep.Save, With(small with { Partition = "web" }).Step);
+        Assert.Equal(GossipKeyRotationStep.Save, With(small with { Partition = "web" }).Step);
         Assert.Equal(
             "0 of 1 members in the segment 'alpha' reported their keys",
             With(small with { Segment = "alpha", Nodes = 0 }).WaitReason
@@ -200,7 +194,7 @@ public class GossipKeyPlannerTests
         };
         Assert.Contains("-partition web web-2", With(failed).WaitReason, StringComparison.Ordinal);
 
-        Decision<GossipKeyStep> With(GossipPool pool) =>
+        Decision<GossipKeyRotationStep> With(GossipPool pool) =>
             GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);
     }
 
@@ -212,8 +206,8 @@ public class GossipKeyPlannerTests
         {
             Pools = [.. alone.Pools, alone.Pools[0] with { Datacenter = "dc2" }],
         };
-        Assert.Equal(GossipKeyStep.Save, GossipKeyPlanner.Decide(alone, isStarted: false).Step);
-        Assert.Equal(GossipKeyStep.Correct, GossipKeyPlanner.Decide(federated, isStarted: false).Step);
+        Assert.Equal(GossipKeyRotationStep.Save, GossipKeyPlanner.Decide(alone, isStarted: false).Step);
+        Assert.Equal(GossipKeyRotationStep.Correct, GossipKeyPlanner.Decide(federated, isStarted: false).Step);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal static class ModelCheck
     public static (SimScenario? Broken, IReadOnlyDictionary<string, int> Ends) Run(
         ulong firstSeed,
         int count,
-        OperationGate? disabledPrecondition = null,
+        PreconditionKind? disabledPrecondition = null,
         bool stopAtFirst = false,
         bool writesBlindly = false
     )
@@ -54,7 +54,7 @@ internal static class ModelCheck
     }
 
     /// <summary>Removes the events that are not needed to break the rule.</summary>
-    public static SimScenario Shrink(SimScenario failingScenario, OperationGate? disabledPrecondition = null)
+    public static SimScenario Shrink(SimScenario failingScenario, PreconditionKind? disabledPrecondition = null)
     {
         SimScenario smallestScenario = failingScenario;
         for (int removedIndex = smallestScenario.Failures.Count - 1; removedIndex >= 0; removedIndex--)
@@ -71,7 +71,7 @@ internal static class ModelCheck
         return smallestScenario;
     }
 
-    public static string DescribeHistory(SimScenario scenario, OperationGate? disabledPrecondition = null)
+    public static string DescribeHistory(SimScenario scenario, PreconditionKind? disabledPrecondition = null)
     {
         var log = new List<string> { scenario.ToString() };
         SimOutcome outcome = SimHistory.Run(scenario, disabledPrecondition, log);

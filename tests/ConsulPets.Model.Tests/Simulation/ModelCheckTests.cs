@@ -16,11 +16,11 @@ public class ModelCheckTests(ITestOutputHelper output)
 
     // The first histories that need a rare precondition. The search starts there, and continues if the simulation has
     // changed.
-    private static readonly Dictionary<OperationGate, ulong> FirstSeeds = new()
+    private static readonly Dictionary<PreconditionKind, ulong> FirstSeeds = new()
     {
-        [OperationGate.GossipKey] = 2461,
-        [OperationGate.Withdraw] = 21101,
-        [OperationGate.PartialChange] = 1894,
+        [PreconditionKind.GossipKey] = 2461,
+        [PreconditionKind.Withdraw] = 21101,
+        [PreconditionKind.PartialChange] = 1894,
     };
 
     [Fact]
@@ -67,13 +67,14 @@ public class ModelCheckTests(ITestOutputHelper output)
         return Tier.IsAll ? 100_000 : Tier.Cases(30_000);
     }
 
-    public static TheoryData<OperationGate> Preconditions() => [.. Enum.GetValues<OperationGate>()];
+    public static TheoryData<string> Preconditions() => [.. Enum.GetNames<PreconditionKind>()];
 
     [Theory]
     [MemberData(nameof(Preconditions))]
     [Trait(Tier.Trait, Tier.CI)]
-    public void Some_history_breaks_a_rule_without_a_precondition(OperationGate precondition)
+    public void Some_history_breaks_a_rule_without_a_precondition(string name)
     {
+        PreconditionKind precondition = Enum.Parse<PreconditionKind>(name);
         var watch = Stopwatch.StartNew();
         (SimScenario? failingScenario, _) = ModelCheck.Run(
             FirstSeeds.GetValueOrDefault(precondition, 1UL),

@@ -31,7 +31,7 @@ internal sealed partial class SimHistory
     ];
 
     private readonly SimScenario scenario;
-    private readonly OperationGate? disabledPrecondition;
+    private readonly PreconditionKind? disabledPrecondition;
     private readonly SimCluster cluster;
     private readonly SimRules rules;
     private readonly List<OperationStep> steps = [];
@@ -51,7 +51,7 @@ internal sealed partial class SimHistory
     private bool diesBeforeWrite;
     private bool diesAfterWrite;
 
-    private SimHistory(SimScenario scenario, OperationGate? disabledPrecondition, List<string>? log)
+    private SimHistory(SimScenario scenario, PreconditionKind? disabledPrecondition, List<string>? log)
     {
         this.scenario = scenario;
         this.disabledPrecondition = disabledPrecondition;
@@ -88,7 +88,7 @@ internal sealed partial class SimHistory
 
     public static SimOutcome Run(
         SimScenario scenario,
-        OperationGate? disabledPrecondition = null,
+        PreconditionKind? disabledPrecondition = null,
         List<string>? log = null
     )
     {

@@ -28,7 +28,7 @@ public class RestoreOutcomeTests
     [InlineData(RestoreStep.Restore, true, "was replaced")]
     [InlineData(RestoreStep.Compare, false, "was replaced")]
     [InlineData(RestoreStep.Cancel, true, "was not replaced")]
-    public void Stopped_restore_knows_whether_the_data_was_replaced(
+    internal void Stopped_restore_knows_whether_the_data_was_replaced(
         RestoreStep? last,
         bool isConfirmed,
         string expected

@@ -24,7 +24,7 @@ public sealed partial class HelpTests
         using var shell = new Shell();
         const string Errors =
             "[enum]::GetValues([ConsulPets.ErrorId]) | "
-            + "ForEach-Object { \"$_ $([ConsulPets.ConsulPetsException]::new($_, '', '', $null).Kind)\" }";
+            + "ForEach-Object { \"$_ $([ConsulPets.ErrorId].GetField($_).GetCustomAttributes($false).Kind)\" }";
         MatchCollection rows = ErrorRow()
             .Matches(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Errors.md")));
         Assert.Equal(

@@ -34,15 +34,24 @@ public sealed class StoredResultTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("$copy = $list.Clone(); $copy[0] = 'x'; $copy; $list; $copy -is [string[]]")]
-    [InlineData(
-        "$list.GetLowerBound(0), $list.GetUpperBound(0), $list.GetLength(0), $list.GetLongLength(0), "
-            + "$list.Rank, $list.LongLength"
-    )]
-    [InlineData("$list.SetValue('x', 0); $list.Set(1, 'y'); $list.GetValue(1), $list.Get(0)")]
-    [InlineData("$copy = 1, 2, 3; $list.CopyTo($copy, 1); $copy")]
-    public void List_has_the_members_of_an_array(string script) =>
+    [InlineData("$list.Count, $list.Length")]
+    [InlineData("$list[0], $list[-1], $list[2], $list[0..1]")]
+    [InlineData("($list -contains 'BC'), ('b' -in $list), ($list -join '+'), \"$list\"")]
+    public void List_reads_like_an_array(string script) =>
         Assert.Equal(Texts($"$list = $values.Target; {script}"), Texts($"$list = $check.Target; {script}"));
+
+    [Fact]
+    [Trait(Tier.Trait, Tier.CI)]
+    public async Task List_is_an_array_in_JSON_and_one_cell_in_CSV()
+    {
+        const string Script =
+            "$check | Select-Object Target | ConvertTo-Json -Compress; "
+            + "($check | ConvertTo-Csv | ConvertFrom-Csv).Target";
+
+        (string output, _) = await RealPowerShell.RunAsync(Server, Start + Script);
+
+        Assert.Equal(["""{"Target":["a","bc"]}""", "a; bc"], output.Trim().Split(Environment.NewLine));
+    }
 
     [Fact]
     public void List_can_grow() =>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ConsulPets.Tests.Hosting;
 
 /// <summary>The output of a script in a real PowerShell without a terminal, as a CI job has it.</summary>
@@ -120,25 +118,6 @@ public sealed class LogTests : FakeShellTest
         Assert.Contains("Suspend-ConsulPetSet", help, StringComparison.Ordinal);
     }
 
-    private async Task<(string Output, string Errors)> RunAsync(string script, bool isAzure = false)
-    {
-        string prepared =
-            $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
-        var start = new ProcessStartInfo(
-            "dotnet",
-            [await JobStep.PowerShell, "-NoProfile", "-NonInteractive", "-Command", prepared]
-        )
-        {
-            WorkingDirectory = Repository.Root,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment["NO_COLOR"] = "1";
-        start.Environment["TF_BUILD"] = isAzure ? "True" : null;
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (output, await errors);
-    }
+    private Task<(string Output, string Errors)> RunAsync(string script, bool isAzure = false) =>
+        RealPowerShell.RunAsync(Server, script, isAzure);
 }

@@ -54,27 +54,6 @@ public sealed record ConsulPetSetCheck : ClusterObject
     /// </summary>
     public TextList Target { get; init; } = [];
 
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
     /// <summary>The detail for reports, which quotes no log of an application or a component.</summary>
     [AllowNull]
     public string ReportDetail
@@ -89,7 +68,7 @@ public sealed record ConsulPetSetCheck : ClusterObject
 
     internal ConsulPetSetCheck WithoutLogs() => this with { Detail = ReportDetail };
 
-    // A result from a filter or from an earlier version does not say which part of its detail is from a log.
+    // A result from a filter or from a file without this property does not say which part of its detail is from a log.
     private string GetDefaultReportDetail()
     {
         const string Omitted = "The detail is omitted, because it can quote a log. To see it, run";

@@ -58,30 +58,6 @@ public sealed record ConsulPetSet : ClusterObject
     /// <summary>When the StatefulSet or DaemonSet was created.</summary>
     public required DateTime Created { get; init; }
 
-    // PowerShell lists inherited properties last. These three are repeated so that they keep their columns in a CSV
-    // file.
-
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
     // The next two are text, because nested tables exceed the default depth of ConvertTo-Json, which then warns.
 
     /// <summary>The requests and limits of the Consul container, as JSON for -Resources.</summary>

@@ -1,7 +1,7 @@
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulPetSet.Status"/>.</summary>
-public static class PetSetStatus
+internal static class PetSetStatus
 {
     /// <summary>The servers start for the first time and have not elected a leader.</summary>
     public const string Bootstrapping = nameof(Bootstrapping);

@@ -1,7 +1,7 @@
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="StalePet.Kind"/>.</summary>
-public static class StalePetKind
+internal static class StalePetKind
 {
     /// <summary>A gossip member that failed or left, and that has no Pod.</summary>
     public const string Member = nameof(Member);

@@ -11,7 +11,7 @@ internal static class AdmissionPreconditions
     public static Blocker? CheckNewPod(OperationView view) => Blocker.FromRefusal(FindPodRejection(view));
 
     public static PlanRefusal? FindPodRejection(OperationView view) =>
-        view.IsPreconditionEnabled(OperationGate.Admission) ? view.Observation.PodRefusal : null;
+        view.IsPreconditionEnabled(PreconditionKind.Admission) ? view.Observation.PodRefusal : null;
 
     /// <summary>Refuses to add a server that Kubernetes would reject, or that could not join the others.</summary>
     public static Blocker? CheckNewServer(OperationView view)
@@ -21,7 +21,7 @@ internal static class AdmissionPreconditions
             return blocker;
         }
 
-        if (!view.IsPreconditionEnabled(OperationGate.GossipKey) || view.Operation.Kind != OperationKind.Resize)
+        if (!view.IsPreconditionEnabled(PreconditionKind.GossipKey) || view.Operation.Kind != OperationKind.Resize)
         {
             return null;
         }
@@ -34,7 +34,7 @@ internal static class AdmissionPreconditions
     public static PlanRefusal? CheckGossipKey(OperationView view, ObservedPod server)
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !server.KeepsData;
-        if (!view.IsPreconditionEnabled(OperationGate.GossipKey) || !losesData)
+        if (!view.IsPreconditionEnabled(PreconditionKind.GossipKey) || !losesData)
         {
             return null;
         }

@@ -48,7 +48,7 @@ internal static class BlockedEndpoints
 
         // The answer can still be from the process that is stopping.
         return pod.LastInPlaceRestart?.Container == pod.ContainerId
-            ? Blocker.Wait(OperationGate.Serving, $"{pod.Name} has not restarted yet")
+            ? Blocker.Wait(PreconditionKind.Serving, $"{pod.Name} has not restarted yet")
             : ServingFailure.StopRollout(
                 view,
                 pod,

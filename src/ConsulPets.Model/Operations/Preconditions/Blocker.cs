@@ -8,7 +8,7 @@ internal abstract record Blocker
     /// <summary>The rollback that follows if the run ends for this reason. Null if the change stays.</summary>
     public AutomaticRollback? Rollback { get; init; }
 
-    public static Blocker Wait(OperationGate precondition, string reason) => new Waiting(precondition, reason);
+    public static Blocker Wait(PreconditionKind precondition, string reason) => new Waiting(precondition, reason);
 
     public static Blocker Refuse(PlanRefusal refusal) => new Refused(refusal);
 
@@ -18,7 +18,7 @@ internal abstract record Blocker
     public static Blocker? FromRefusal(PlanRefusal? refusal) => refusal is null ? null : Refuse(refusal);
 
     /// <summary>A condition that can resolve by itself.</summary>
-    public sealed record Waiting(OperationGate Precondition, string Reason) : Blocker;
+    public sealed record Waiting(PreconditionKind Precondition, string Reason) : Blocker;
 
     /// <summary>A condition that only the user can change.</summary>
     public sealed record Refused(PlanRefusal Refusal) : Blocker;

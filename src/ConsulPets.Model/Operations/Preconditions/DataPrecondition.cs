@@ -33,7 +33,7 @@ internal static class DataPrecondition
     {
         if (
             view.Observation.DataComparison is not { } data
-            || !view.IsPreconditionEnabled(OperationGate.Data)
+            || !view.IsPreconditionEnabled(PreconditionKind.Data)
             || !OperationContinuation.Continues(view.Operation, view.Observation)
         )
         {
@@ -42,7 +42,7 @@ internal static class DataPrecondition
 
         if (data.WaitReason is { } reason)
         {
-            return Blocker.Wait(OperationGate.Data, $"comparing the data of the servers: {reason}");
+            return Blocker.Wait(PreconditionKind.Data, $"comparing the data of the servers: {reason}");
         }
 
         if (kind == ServerChange.RestartNamed && CheckLastCopy(view, data, nextPod!) is { } refusal)

@@ -9,7 +9,7 @@ internal static class DeadServerPrecondition
     public static Blocker? Check(OperationView view)
     {
         StalePet? deadServer = FindDeadServers(view).FirstOrDefault();
-        string? remainingServer = view.IsPreconditionEnabled(OperationGate.DeadServer)
+        string? remainingServer = view.IsPreconditionEnabled(PreconditionKind.DeadServer)
             ? FindRemainingServer(view)
             : null;
         if (deadServer is null && remainingServer is null)
@@ -24,16 +24,16 @@ internal static class DeadServerPrecondition
 
         if (deadServer is null)
         {
-            return Blocker.Wait(OperationGate.DeadServer, $"waiting for {remainingServer} to leave Raft and gossip");
+            return Blocker.Wait(PreconditionKind.DeadServer, $"waiting for {remainingServer} to leave Raft and gossip");
         }
 
-        if (view.IsPreconditionEnabled(OperationGate.Quorum))
+        if (view.IsPreconditionEnabled(PreconditionKind.Quorum))
         {
             var peer = RemoveStalePlanner.FindPeer(deadServer, view.Set);
             PlanRefusal? refusal = ConsulPreconditions.CheckPeerRemoval(deadServer.Name, peer, view.Set);
             if (refusal is not null)
             {
-                return Blocker.Wait(OperationGate.Quorum, refusal.Message);
+                return Blocker.Wait(PreconditionKind.Quorum, refusal.Message);
             }
         }
 
@@ -50,7 +50,7 @@ internal static class DeadServerPrecondition
         }
 
         bool WasInSet(string? id) => id is not null && view.State.InitialServers.Contains(id);
-        if (!view.IsPreconditionEnabled(OperationGate.DeadServer))
+        if (!view.IsPreconditionEnabled(PreconditionKind.DeadServer))
         {
             return consul
                 .Members.Where(member => WasInSet(member.NodeId) && !view.Pods.Any(pod => pod.Name == member.Name))

@@ -48,7 +48,7 @@ internal static class HarmfulChange
     /// </summary>
     public static Blocker WaitForRecovery(
         OperationView view,
-        OperationGate precondition,
+        PreconditionKind precondition,
         ObservedPod pod,
         string reason
     )

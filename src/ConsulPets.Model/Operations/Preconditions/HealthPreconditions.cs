@@ -12,7 +12,7 @@ internal static class HealthPreconditions
     public static Blocker? CheckConsulIsKnown(OperationView view)
     {
         if (
-            !view.IsPreconditionEnabled(OperationGate.KnownState)
+            !view.IsPreconditionEnabled(PreconditionKind.KnownState)
             || ConsulPreconditions.Check(view.Set) is not { } refusal
         )
         {
@@ -22,15 +22,15 @@ internal static class HealthPreconditions
         bool lacksPermission = refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied;
         return lacksPermission && !UnknownToken.CanStillReplicate(view.Set)
             ? Blocker.Refuse(refusal)
-            : Blocker.Wait(OperationGate.KnownState, refusal.Message);
+            : Blocker.Wait(PreconditionKind.KnownState, refusal.Message);
     }
 
     /// <summary>
     /// Waits until the controller has processed the latest write. Until then, the status describes an earlier state.
     /// </summary>
     public static Blocker? CheckControllerIsCurrent(OperationView view) =>
-        view.IsPreconditionEnabled(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
-            ? Blocker.Wait(OperationGate.Controller, "waiting for Kubernetes to see the change to the servers")
+        view.IsPreconditionEnabled(PreconditionKind.Controller) && !view.Workload.ControllerIsCurrent
+            ? Blocker.Wait(PreconditionKind.Controller, "waiting for Kubernetes to see the change to the servers")
             : null;
 
     /// <summary>Waits until all servers have restarted and are healthy voters again.</summary>
@@ -41,7 +41,7 @@ internal static class HealthPreconditions
         IEnumerable<ObservedPod> previousPods
     )
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Pods))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Pods))
         {
             return null;
         }
@@ -52,7 +52,7 @@ internal static class HealthPreconditions
             var verdict = WaitRules.EvaluateRestart(name, previousUid, view.Set);
             if (!verdict.IsMet)
             {
-                return verdict.Missing is { } reason ? Blocker.Wait(OperationGate.Pods, reason) : null;
+                return verdict.Missing is { } reason ? Blocker.Wait(PreconditionKind.Pods, reason) : null;
             }
         }
 
@@ -60,7 +60,7 @@ internal static class HealthPreconditions
     }
 
     public static Blocker? CheckAllServersAreEmpty(OperationView view) =>
-        view.IsEmptySet ? null : Blocker.Wait(OperationGate.Data, "not every server has shown that it has no data");
+        view.IsEmptySet ? null : Blocker.Wait(PreconditionKind.Data, "not every server has shown that it has no data");
 
     public static Blocker? CheckNoOtherPodStops(PlannedServerChange change)
     {
@@ -68,7 +68,7 @@ internal static class HealthPreconditions
         ObservedPod? stoppingPod = otherPods
             .Concat(change.View.NeighborPods)
             .FirstOrDefault(static pod => pod.Deleting);
-        return stoppingPod is null ? null : Blocker.Wait(OperationGate.Pods, $"{stoppingPod.Name} is stopping");
+        return stoppingPod is null ? null : Blocker.Wait(PreconditionKind.Pods, $"{stoppingPod.Name} is stopping");
     }
 
     public static Blocker? CheckPodsAreReady(PlannedServerChange change)
@@ -84,7 +84,7 @@ internal static class HealthPreconditions
             {
                 bool lacksVote = PetSetHealth.LacksOnlyVote(view.Set, pod);
                 string reason = lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.DescribeUnreadyPod(pod);
-                return Blocker.Wait(OperationGate.Pods, reason);
+                return Blocker.Wait(PreconditionKind.Pods, reason);
             }
         }
 
@@ -101,7 +101,7 @@ internal static class HealthPreconditions
         {
             if (!pod.Ready || !view.IsHealthyInRole(pod))
             {
-                return Blocker.Wait(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet");
+                return Blocker.Wait(PreconditionKind.Pods, $"{pod.Name} is not a healthy voter yet");
             }
         }
 
@@ -118,13 +118,13 @@ internal static class HealthPreconditions
         {
             if (FindProblem(pod) is { } problem)
             {
-                return Blocker.Wait(OperationGate.Voters, $"{pod.Name} {problem}");
+                return Blocker.Wait(PreconditionKind.Voters, $"{pod.Name} {problem}");
             }
         }
 
         if (view.Quorum is null)
         {
-            return Blocker.Wait(OperationGate.Voters, "the Raft configuration cannot be read");
+            return Blocker.Wait(PreconditionKind.Voters, "the Raft configuration cannot be read");
         }
 
         // The excluded server is not healthy, so only the number of voters changes.
@@ -133,7 +133,7 @@ internal static class HealthPreconditions
         if (healthyVoters < voters)
         {
             return Blocker.Wait(
-                OperationGate.Voters,
+                PreconditionKind.Voters,
                 Invariant($"{healthyVoters} of {voters} voters are healthy (to list stale voters, run Find-StalePet)")
             );
         }
@@ -142,7 +142,7 @@ internal static class HealthPreconditions
         if (needsSpareVoter && new RaftQuorum(voters, healthyVoters).Tolerance < 1)
         {
             return Blocker.Wait(
-                OperationGate.Voters,
+                PreconditionKind.Voters,
                 Invariant($"quorum would be lost if one of the {voters} voters stopped")
             );
         }
@@ -181,7 +181,7 @@ internal static class HealthPreconditions
             if (voters < workload.Replicas)
             {
                 return Blocker.Wait(
-                    OperationGate.Voters,
+                    PreconditionKind.Voters,
                     string.Create(
                         CultureInfo.InvariantCulture,
                         $"{voters} of {workload.Replicas} servers of '{workload.Name}', "
@@ -233,20 +233,23 @@ internal static class HealthPreconditions
     private static Blocker? CheckPodCount(int podCount, int expectedCount) =>
         podCount == expectedCount
             ? null
-            : Blocker.Wait(OperationGate.Pods, Invariant($"{podCount} of {expectedCount} Pods exist"));
+            : Blocker.Wait(PreconditionKind.Pods, Invariant($"{podCount} of {expectedCount} Pods exist"));
 
     private static Blocker? CheckStability(OperationView view, IEnumerable<(string Name, string? Id)> servers)
     {
         if (view.Observation.Autopilot?.ServerStabilizationTime is not { } requiredTime)
         {
-            return Blocker.Wait(OperationGate.Stable, "Autopilot did not report its ServerStabilizationTime");
+            return Blocker.Wait(PreconditionKind.Stable, "Autopilot did not report its ServerStabilizationTime");
         }
 
         foreach ((string name, string? id) in servers)
         {
             if (view.Matcher.FindHealth(id)?.StableSince is not { } stableSince)
             {
-                return Blocker.Wait(OperationGate.Stable, $"Autopilot did not report how long {name} has been healthy");
+                return Blocker.Wait(
+                    PreconditionKind.Stable,
+                    $"Autopilot did not report how long {name} has been healthy"
+                );
             }
 
             TimeSpan stableTime = view.Set.ObservedAt - stableSince;
@@ -254,7 +257,7 @@ internal static class HealthPreconditions
             {
                 double seconds = Math.Max(0, stableTime.TotalSeconds);
                 return Blocker.Wait(
-                    OperationGate.Stable,
+                    PreconditionKind.Stable,
                     Invariant($"{name} has been healthy for {seconds:0} of {requiredTime.TotalSeconds:0} s")
                 );
             }

@@ -109,7 +109,7 @@ internal static class InPlaceRestartPrecondition
         ObservedPod? restartingPod = pods.FirstOrDefault(pod => IsRestarting(view, pod));
         return restartingPod is null
             ? null
-            : Blocker.Wait(OperationGate.InPlace, $"{restartingPod.Name} is restarting");
+            : Blocker.Wait(PreconditionKind.InPlace, $"{restartingPod.Name} is restarting");
     }
 
     /// <summary>

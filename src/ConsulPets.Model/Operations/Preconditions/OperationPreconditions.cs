@@ -3,7 +3,7 @@ using static ConsulPets.Operations.PlannedServerChange;
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// The checks before each change to a server. To add a precondition, add its name to <see cref="OperationGate"/>, an
+/// The checks before each change to a server. To add a precondition, add its name to <see cref="PreconditionKind"/>, an
 /// entry to the list, and a rule to the model check.
 /// </summary>
 internal static class OperationPreconditions
@@ -22,49 +22,49 @@ internal static class OperationPreconditions
 
     // In this order. A check returns null if the precondition is met.
     private static readonly (
-        OperationGate Precondition,
+        PreconditionKind Precondition,
         ServerChange AppliesTo,
         Func<PlannedServerChange, Blocker?> Check
     )[] Preconditions =
     [
-        (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change =>
+        (PreconditionKind.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change =>
             AdmissionPreconditions.CheckNewPod(change.View)
         ),
-        (OperationGate.GossipKey, AnyRestart, static change =>
+        (PreconditionKind.GossipKey, AnyRestart, static change =>
             Blocker.FromRefusal(AdmissionPreconditions.CheckGossipKey(change.View, change.Server!))
         ),
-        (OperationGate.Data, SpreadsChange, static change => WipedVolumePrecondition.Check(change.View)),
-        (OperationGate.Serving, SpreadsChange, static change => ServingPrecondition.Check(change.View)),
-        (OperationGate.KnownState, NeedsHealthySet | CanStopVoter, static change =>
+        (PreconditionKind.Data, SpreadsChange, static change => WipedVolumePrecondition.Check(change.View)),
+        (PreconditionKind.Serving, SpreadsChange, static change => ServingPrecondition.Check(change.View)),
+        (PreconditionKind.KnownState, NeedsHealthySet | CanStopVoter, static change =>
             HealthPreconditions.CheckConsulIsKnown(change.View)
         ),
-        (OperationGate.Pods, NeedsHealthySet | AnyRestart, HealthPreconditions.CheckNoOtherPodStops),
-        (OperationGate.InPlace, NeedsHealthySet | AnyRestart | CanStopVoter, static change =>
+        (PreconditionKind.Pods, NeedsHealthySet | AnyRestart, HealthPreconditions.CheckNoOtherPodStops),
+        (PreconditionKind.InPlace, NeedsHealthySet | AnyRestart | CanStopVoter, static change =>
             InPlaceRestartPrecondition.Check(change.View, change.ExcludedServer)
         ),
-        (OperationGate.Pods, NeedsHealthySet, HealthPreconditions.CheckPodsAreReady),
-        (OperationGate.Pods, ServerChange.ReplaceUnhealthy, HealthPreconditions.CheckReplacedServersAreHealthy),
-        (OperationGate.DeadServer, ServerChange.RestartNamed, CheckNoStalePeersRemain),
-        (OperationGate.Pods, ServerChange.RestartNamed, HealthPreconditions.CheckRestartedServersAreHealthy),
-        (OperationGate.Voters, NeedsHealthySet, HealthPreconditions.CheckAllServersVote),
-        (OperationGate.Voters, NeedsHealthySet, HealthPreconditions.CheckNeighborsVote),
-        (OperationGate.Stable, NeedsHealthySet, HealthPreconditions.CheckVotersAreStable),
-        (OperationGate.Stable, ServerChange.RestartNamed, HealthPreconditions.CheckRestartedServersAreStable),
-        (OperationGate.Quorum, CanStopVoter, QuorumPreconditions.CheckQuorumDuringRestart),
-        (OperationGate.Quorum, ServerChange.Remove, QuorumPreconditions.CheckQuorumAfterRemoval),
-        (OperationGate.MinQuorum, ServerChange.Remove, QuorumPreconditions.CheckMinQuorum),
-        (OperationGate.Data, NeedsSameData, static change =>
+        (PreconditionKind.Pods, NeedsHealthySet, HealthPreconditions.CheckPodsAreReady),
+        (PreconditionKind.Pods, ServerChange.ReplaceUnhealthy, HealthPreconditions.CheckReplacedServersAreHealthy),
+        (PreconditionKind.DeadServer, ServerChange.RestartNamed, CheckNoStalePeersRemain),
+        (PreconditionKind.Pods, ServerChange.RestartNamed, HealthPreconditions.CheckRestartedServersAreHealthy),
+        (PreconditionKind.Voters, NeedsHealthySet, HealthPreconditions.CheckAllServersVote),
+        (PreconditionKind.Voters, NeedsHealthySet, HealthPreconditions.CheckNeighborsVote),
+        (PreconditionKind.Stable, NeedsHealthySet, HealthPreconditions.CheckVotersAreStable),
+        (PreconditionKind.Stable, ServerChange.RestartNamed, HealthPreconditions.CheckRestartedServersAreStable),
+        (PreconditionKind.Quorum, CanStopVoter, QuorumPreconditions.CheckQuorumDuringRestart),
+        (PreconditionKind.Quorum, ServerChange.Remove, QuorumPreconditions.CheckQuorumAfterRemoval),
+        (PreconditionKind.MinQuorum, ServerChange.Remove, QuorumPreconditions.CheckMinQuorum),
+        (PreconditionKind.Data, NeedsSameData, static change =>
             DataPrecondition.Check(change.View, change.Kind, change.Server)
         ),
         (
-            OperationGate.Leader,
+            PreconditionKind.Leader,
             AnyRestart | ServerChange.Remove | ServerChange.Rejoin,
             QuorumPreconditions.CheckServerIsNotLeader
         ),
-        (OperationGate.Data, ServerChange.ReplaceEmpty, static change =>
+        (PreconditionKind.Data, ServerChange.ReplaceEmpty, static change =>
             HealthPreconditions.CheckAllServersAreEmpty(change.View)
         ),
-        (OperationGate.Leader, ServerChange.Replace, static change =>
+        (PreconditionKind.Leader, ServerChange.Replace, static change =>
             Leadership.CheckOlderVersionLeads(change.View, change.Server)
         ),
     ];

@@ -9,7 +9,7 @@ internal static class QuorumPreconditions
     /// <summary>Refuses to stop a server if the others would lose quorum, whatever the user confirmed.</summary>
     public static PlanRefusal? FindQuorumLoss(OperationView view, ObservedPod server, string action = "Restarting")
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Quorum) || IsKnownNonVoter(view, server))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Quorum) || IsKnownNonVoter(view, server))
         {
             return null;
         }
@@ -87,7 +87,7 @@ internal static class QuorumPreconditions
 
         // If all servers are healthy, waiting does not help.
         return change.Kind == ServerChange.ReplaceUnhealthy
-            ? Blocker.Wait(OperationGate.Quorum, refusal.Message)
+            ? Blocker.Wait(PreconditionKind.Quorum, refusal.Message)
             : Blocker.Refuse(refusal);
     }
 
@@ -111,7 +111,7 @@ internal static class QuorumPreconditions
         OperationView view = change.View;
         if (view.Observation.Autopilot is not { } autopilot)
         {
-            return Blocker.Wait(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
+            return Blocker.Wait(PreconditionKind.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
         int majority = RaftQuorum.Majority(view.CountVotersAtSize(view.Workload.Replicas - 1));
@@ -132,7 +132,7 @@ internal static class QuorumPreconditions
                 view.Operation.NamedServers is null
                 && view.Pods.Any(pod => view.IsPending(pod) && pod.Name != leader.Name);
             return othersGoFirst
-                ? Blocker.Wait(OperationGate.Leader, $"{leader.Name} is the leader and restarts last")
+                ? Blocker.Wait(PreconditionKind.Leader, $"{leader.Name} is the leader and restarts last")
                 : null;
         }
 
@@ -142,7 +142,7 @@ internal static class QuorumPreconditions
     // Autopilot reports a failure some seconds after gossip. Its next report decides whether the stop is refused.
     private static Blocker? CheckNeededVotersAreAlive(OperationView view, ObservedPod server)
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Quorum) || IsKnownNonVoter(view, server))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Quorum) || IsKnownNonVoter(view, server))
         {
             return null;
         }
@@ -153,7 +153,7 @@ internal static class QuorumPreconditions
         ];
         bool needsLostVoter = lostVoters.Length > 0 && lostVoters.Length > view.GetToleranceWithout(server);
         return needsLostVoter
-            ? Blocker.Wait(OperationGate.Quorum, $"{lostVoters[0].Name} is not alive in gossip")
+            ? Blocker.Wait(PreconditionKind.Quorum, $"{lostVoters[0].Name} is not alive in gossip")
             : null;
     }
 

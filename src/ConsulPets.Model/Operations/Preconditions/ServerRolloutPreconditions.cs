@@ -18,7 +18,7 @@ internal static class ServerRolloutPreconditions
         Blocker? blocker = OperationPreconditions.Check(view, ClassifyStop(view, pod), pod);
         if (
             view.Operation.UnhealthyFirst
-            || blocker is not Blocker.Waiting { Precondition: OperationGate.Pods or OperationGate.Voters } waiting
+            || blocker is not Blocker.Waiting { Precondition: PreconditionKind.Pods or PreconditionKind.Voters } waiting
         )
         {
             return blocker;
@@ -54,7 +54,7 @@ internal static class ServerRolloutPreconditions
         // A Pod that is lost below the partition returns with the previous template.
         if (view.Pods.Count(static pod => !pod.Deleting) < view.Workload.Replicas)
         {
-            return Blocker.Wait(OperationGate.Controller, "a server is waiting for its new Pod");
+            return Blocker.Wait(PreconditionKind.Controller, "a server is waiting for its new Pod");
         }
 
         return UpdateWithoutRestartPreconditions.CheckChangedServers(view);

@@ -40,7 +40,7 @@ internal static class ServingPrecondition
     /// <summary>Waits or refuses while a server that has the change does not serve.</summary>
     public static Blocker? Check(OperationView view)
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Serving) || view.Operation.Waivers.HarmfulChanges)
+        if (!view.IsPreconditionEnabled(PreconditionKind.Serving) || view.Operation.Waivers.HarmfulChanges)
         {
             return null;
         }
@@ -99,7 +99,7 @@ internal static class ServingPrecondition
 
         if (reads is null || reads.Result == ReadResult.NoResponse)
         {
-            return HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, $"{pod.Name} does not serve yet");
+            return HarmfulChange.WaitForRecovery(view, PreconditionKind.Serving, pod, $"{pod.Name} does not serve yet");
         }
 
         TimeSpan timeout = isThrottled ? ThrottlingTimeout : ServingFailure.ErrorTimeout;
@@ -107,7 +107,7 @@ internal static class ServingPrecondition
         {
             return HarmfulChange.WaitForRecovery(
                 view,
-                OperationGate.Serving,
+                PreconditionKind.Serving,
                 pod,
                 $"{pod.Name} does not serve ({reads.Message})"
             );

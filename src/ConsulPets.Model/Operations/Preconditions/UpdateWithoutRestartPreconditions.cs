@@ -31,7 +31,7 @@ internal static class UpdateWithoutRestartPreconditions
 
         string reason = $"{pod.Name} does not respond in the middle of its change {OverrideHint}";
         return CheckChangedServers(view)
-            ?? HarmfulChange.WaitForRecovery(view, OperationGate.PartialChange, pod, reason);
+            ?? HarmfulChange.WaitForRecovery(view, PreconditionKind.PartialChange, pod, reason);
     }
 
     // A change does not spread while a server that has it is worse off.
@@ -56,7 +56,7 @@ internal static class UpdateWithoutRestartPreconditions
         if (
             view.State.StopsNoServer
             || view.Operation.UnhealthyFirst
-            || !view.IsPreconditionEnabled(OperationGate.PartialChange)
+            || !view.IsPreconditionEnabled(PreconditionKind.PartialChange)
         )
         {
             return null;
@@ -69,7 +69,7 @@ internal static class UpdateWithoutRestartPreconditions
                 view.GetProgress(pod) is { IsChangeApplied: true, Method: >= UpdateMethod.Restart }
             );
         return isStarting && !activePods.Any(pod => !view.IsPending(pod) && pod.Ready)
-            ? Blocker.Wait(OperationGate.PartialChange, "no server is ready with the change yet")
+            ? Blocker.Wait(PreconditionKind.PartialChange, "no server is ready with the change yet")
             : null;
     }
 
@@ -106,7 +106,7 @@ internal static class UpdateWithoutRestartPreconditions
 
     private static Blocker? CheckHealth(OperationView view)
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Pods))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Pods))
         {
             return null;
         }
@@ -119,7 +119,7 @@ internal static class UpdateWithoutRestartPreconditions
                 string reason = $"{pod.Name} was healthy before its update, and is not healthy now";
                 return HarmfulChange.WaitForRecovery(
                     view,
-                    OperationGate.Pods,
+                    PreconditionKind.Pods,
                     pod,
                     wasHealthy ? reason : $"{reason} {OverrideHint}"
                 );
@@ -127,7 +127,7 @@ internal static class UpdateWithoutRestartPreconditions
 
             if (OperationView.IsStuck(pod) && !view.Operation.UnhealthyFirst)
             {
-                return Blocker.Wait(OperationGate.Pods, $"{PetSetHealth.DescribeUnreadyPod(pod)} {OverrideHint}");
+                return Blocker.Wait(PreconditionKind.Pods, $"{PetSetHealth.DescribeUnreadyPod(pod)} {OverrideHint}");
             }
         }
 

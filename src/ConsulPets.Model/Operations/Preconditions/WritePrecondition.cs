@@ -110,7 +110,7 @@ internal static class WritePrecondition
         string waitReason = $"{pod.Name} has not accepted a write yet";
         if (FindProbe(view, pod) is not { } probe || AwaitsSettings(view, pod))
         {
-            return HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, waitReason);
+            return HarmfulChange.WaitForRecovery(view, PreconditionKind.Serving, pod, waitReason);
         }
 
         if (FindTransientFailure(view, pod) is not { } failure)
@@ -120,7 +120,7 @@ internal static class WritePrecondition
 
         return failure.Result == WriteResult.Failed && probe.Duration >= ServingFailure.ErrorTimeout
             ? ServingFailure.StopRollout(view, pod, failure.Message, "writes")
-            : HarmfulChange.WaitForRecovery(view, OperationGate.Serving, pod, $"{waitReason} ({failure.Message})");
+            : HarmfulChange.WaitForRecovery(view, PreconditionKind.Serving, pod, $"{waitReason} ({failure.Message})");
     }
 
     private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>

@@ -55,7 +55,7 @@ internal static class ResizePlanner
     private static OperationDecision? WaitForStoppingPod(OperationView view)
     {
         ObservedPod? pod = view.Set.Pods.FirstOrDefault(candidate => !view.Pods.Contains(candidate));
-        if (!view.IsPreconditionEnabled(OperationGate.DeadServer) || pod is null)
+        if (!view.IsPreconditionEnabled(PreconditionKind.DeadServer) || pod is null)
         {
             return null;
         }
@@ -65,7 +65,7 @@ internal static class ResizePlanner
             ? $": {unreadyPod.Name} is not ready"
             : string.Empty;
         return OperationDecision.Wait(
-            OperationGate.Pods,
+            PreconditionKind.Pods,
             pod.Deleting ? $"{pod.Name} is stopping" : $"Kubernetes has not stopped {pod.Name} yet{reason}"
         );
     }
@@ -142,7 +142,7 @@ internal static class ResizePlanner
             return false;
         }
 
-        if (!view.IsPreconditionEnabled(OperationGate.NamedVolume))
+        if (!view.IsPreconditionEnabled(PreconditionKind.NamedVolume))
         {
             return true;
         }
@@ -277,7 +277,7 @@ internal static class ResizePlanner
 
         if (view.Observation.Autopilot is not { } autopilot)
         {
-            return OperationDecision.Wait(OperationGate.MinQuorum, "Autopilot did not report its MinQuorum");
+            return OperationDecision.Wait(PreconditionKind.MinQuorum, "Autopilot did not report its MinQuorum");
         }
 
         int majority = RaftQuorum.Majority(view.CountVotersAtSize(currentSize));

@@ -24,7 +24,7 @@ internal static class ResizeRefusals
         string set = view.Workload.Name;
         int currentSize = view.Workload.Replicas;
         if (
-            !view.IsPreconditionEnabled(OperationGate.Quorum)
+            !view.IsPreconditionEnabled(PreconditionKind.Quorum)
             || goal.LeavesOnTerminate == true
             || goal.TargetSize >= currentSize
         )

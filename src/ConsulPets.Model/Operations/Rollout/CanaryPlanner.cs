@@ -13,7 +13,7 @@ internal static class CanaryPlanner
     {
         (OperationRequest operation, OperationState state) = (view.Operation, view.State);
         string? canary = operation.Canary ? FindCanary(view) : operation.StopAfter;
-        if (canary is null || !view.IsPreconditionEnabled(OperationGate.Canary))
+        if (canary is null || !view.IsPreconditionEnabled(PreconditionKind.Canary))
         {
             return EndPause(view);
         }
@@ -32,7 +32,7 @@ internal static class CanaryPlanner
 
         if (operation.Canary && view.IsStatefulSet && pod is null or { Deleting: true })
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"{canary} is waiting for its new Pod");
+            return OperationDecision.Wait(PreconditionKind.Controller, $"{canary} is waiting for its new Pod");
         }
 
         bool isPauseRequested = operation.Canary || state.StoppedAfter != canary;

@@ -26,27 +26,6 @@ public sealed record ConsulRevision : ClusterObject
     /// <summary>Whether it is the present template.</summary>
     public required bool IsCurrent { get; init; }
 
-    /// <inheritdoc cref="ClusterObject.Namespace"/>
-    public new string? Namespace
-    {
-        get => base.Namespace;
-        init => base.Namespace = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.Context"/>
-    public new string? Context
-    {
-        get => base.Context;
-        init => base.Context = value;
-    }
-
-    /// <inheritdoc cref="ClusterObject.KubeConfig"/>
-    public new string? KubeConfig
-    {
-        get => base.KubeConfig;
-        init => base.KubeConfig = value;
-    }
-
     /// <summary>Whether the template is known to have been replaced before all servers ran it.</summary>
     public bool NeverCompleted { get; init; }
 

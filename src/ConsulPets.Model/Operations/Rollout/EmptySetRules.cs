@@ -70,14 +70,14 @@ internal static class EmptySetRules
     {
         if (view.Pods.FirstOrDefault(static pod => !pod.Ready) is { } unreadyPod)
         {
-            return Blocker.Wait(OperationGate.Pods, PetSetHealth.DescribeUnreadyPod(unreadyPod));
+            return Blocker.Wait(PreconditionKind.Pods, PetSetHealth.DescribeUnreadyPod(unreadyPod));
         }
 
         bool haveAllLeader =
             view.Pods.Count == view.Workload.Replicas
             && view.Consul is { HasLeader: true }
             && view.Set.Servers.All(static server => server.Leader is not null);
-        return haveAllLeader ? null : Blocker.Wait(OperationGate.KnownState, "not every server has a leader yet");
+        return haveAllLeader ? null : Blocker.Wait(PreconditionKind.KnownState, "not every server has a leader yet");
     }
 
     // The scheduler can take five minutes to try a Pod again that the anti-affinity of an outdated Pod has rejected. A

@@ -194,7 +194,7 @@ internal static class FailedSteps
     // limit, a new Pod is safe.
     private static bool IsRejection(OperationView view, StepOutcome outcome)
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Rejection))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Rejection))
         {
             return false;
         }

@@ -43,7 +43,7 @@ internal static class RolloutPlanner
         if (state.TemplateHash is not null && view.IsStatefulSet && lacksRevisions)
         {
             return OperationDecision.Wait(
-                OperationGate.Controller,
+                PreconditionKind.Controller,
                 "waiting for Kubernetes to list the outdated servers"
             );
         }
@@ -123,7 +123,7 @@ internal static class RolloutPlanner
         if (view.Observation.CountedAsUpdated is { } reportedCount && reportedCount < updatedCount)
         {
             return OperationDecision.Wait(
-                OperationGate.Controller,
+                PreconditionKind.Controller,
                 $"{lowestPod.Name} is getting the update (waiting for Kubernetes)"
             );
         }

@@ -108,7 +108,7 @@ internal static class RolloutRules
         Waivers waivers
     )
     {
-        Decision<CertificateStep> decision = CertificatePlanner.DecideBeforeRestart(view.Set, certificates);
+        Decision<CertificateRotationStep> decision = CertificatePlanner.DecideBeforeRestart(view.Set, certificates);
         if (view.Operation.Kind == OperationKind.Suspend)
         {
             // Afterwards, all servers start together, with the certificate in the Secret.

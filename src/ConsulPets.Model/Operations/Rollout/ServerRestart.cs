@@ -298,7 +298,7 @@ internal static class ServerRestart
 
     private static PlanRefusal? CheckRaft(OperationView view, ObservedPod pod, string server)
     {
-        PlanRefusal? refusal = view.IsPreconditionEnabled(OperationGate.KnownState)
+        PlanRefusal? refusal = view.IsPreconditionEnabled(PreconditionKind.KnownState)
             ? ConsulPreconditions.Check(view.Set)
             : null;
         refusal ??= QuorumPreconditions.FindQuorumLoss(view, pod);

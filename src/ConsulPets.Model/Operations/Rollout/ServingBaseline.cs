@@ -46,7 +46,7 @@ internal static class ServingBaseline
         {
             return slowPod is null
                 ? null
-                : OperationDecision.Wait(OperationGate.Serving, $"{slowPod.Name} has not answered a read yet");
+                : OperationDecision.Wait(PreconditionKind.Serving, $"{slowPod.Name} has not answered a read yet");
         }
 
         OperationState state = view.State with

@@ -49,7 +49,7 @@ internal static class PodReplacement
     /// <param name="except">The server that restarts anyway.</param>
     public static OperationDecision? CancelIfUnsafe(OperationView view, string? except = null)
     {
-        if (!view.IsPreconditionEnabled(OperationGate.Withdraw))
+        if (!view.IsPreconditionEnabled(PreconditionKind.Withdraw))
         {
             return null;
         }
@@ -82,7 +82,7 @@ internal static class PodReplacement
     {
         if (pod.Deleting)
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"{pod.Name} is stopping");
+            return OperationDecision.Wait(PreconditionKind.Controller, $"{pod.Name} is stopping");
         }
 
         if (CancelIfUnsafe(view) is { } cancellation)
@@ -100,14 +100,14 @@ internal static class PodReplacement
             || view.Workload is { WaitsOnlyForVote: true, ControllerIsCurrent: true };
         return isControllerWaiting
             ? Delete(view, pod)
-            : OperationDecision.Wait(OperationGate.Controller, $"waiting for Kubernetes to stop {pod.Name}");
+            : OperationDecision.Wait(PreconditionKind.Controller, $"waiting for Kubernetes to stop {pod.Name}");
     }
 
     public static OperationDecision ReplaceWithOnDelete(OperationView view, string server)
     {
         if (view.Pods.FirstOrDefault(pod => pod.Name == server) is not { } pod)
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"{server} is waiting for its new Pod");
+            return OperationDecision.Wait(PreconditionKind.Controller, $"{server} is waiting for its new Pod");
         }
 
         if (!view.IsPending(pod))
@@ -117,7 +117,7 @@ internal static class PodReplacement
 
         if (pod.Deleting)
         {
-            return OperationDecision.Wait(OperationGate.Controller, $"{server} is stopping");
+            return OperationDecision.Wait(PreconditionKind.Controller, $"{server} is stopping");
         }
 
         return PauseIfBlocked(view, pod) ?? Delete(view, pod);

@@ -79,7 +79,7 @@ internal static class ServerOrder
     private static int GetRank(OperationView view, ObservedPod pod) =>
         pod switch
         {
-            _ when view.IsPreconditionEnabled(OperationGate.Leader)
+            _ when view.IsPreconditionEnabled(PreconditionKind.Leader)
                     && view.IsLeader(pod)
                     && ShouldLeaderGoLast(view, pod) => 4,
             // The outdated Pods can be what keeps a Pod from its node.
@@ -141,6 +141,6 @@ internal static class ServerOrder
             !view.CanTransferLeadership
             && view.IsLeader(pod)
             && view.FindUpdate(pod) is { Method: >= UpdateMethod.Restart };
-        return view.IsPreconditionEnabled(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
+        return view.IsPreconditionEnabled(PreconditionKind.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }
 }

@@ -111,7 +111,7 @@ internal sealed class ServerRolloutPlanner
         DateTimeOffset? propagationEnd = ServiceMembership.FindPropagationEnd(view, pod);
         if (propagationEnd is { } end && end - view.Set.ObservedAt > OperationObservation.MaxAge)
         {
-            return OperationDecision.Wait(OperationGate.Service, $"{pod.Name} is leaving its Service");
+            return OperationDecision.Wait(PreconditionKind.Service, $"{pod.Name} is leaving its Service");
         }
 
         string action = view.FindUpdate(pod)!.ChangesImage ? "change the image inside" : "restart Consul inside";

@@ -21,7 +21,7 @@ internal static class ServiceMembership
     public static OperationStep? RemoveServer(OperationView view, ObservedPod pod)
     {
         if (
-            !view.IsPreconditionEnabled(OperationGate.Service)
+            !view.IsPreconditionEnabled(PreconditionKind.Service)
             || view.Observation.Services is not { Leavable.Count: > 0 }
         )
         {

@@ -3,7 +3,7 @@ using ConsulPets.Snapshots;
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulSnapshotChange.Change"/>.</summary>
-public static class SnapshotChange
+internal static class SnapshotChange
 {
     /// <summary>Only the newer snapshot has the item.</summary>
     public const string Added = nameof(Added);

@@ -98,7 +98,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     /// <summary>Receives the error of a set that cannot be checked.</summary>
     private protected virtual Task OnErrorAsync(ConsulPetsException exception) => Task.CompletedTask;
 
-    // The copy can become the target of an error, in which scripts read added properties such as Service.
+    // The copy can become the TargetObject of an error, so it keeps the properties Service and From.
     private static ConsulPetSetCheck RemoveLogs(ConsulPetSetCheck check)
     {
         if (check.Detail == check.ReportDetail)

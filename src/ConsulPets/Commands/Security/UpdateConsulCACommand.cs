@@ -32,7 +32,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         {
             TrustOnly = TrustOnly,
         };
-        (CAObservation observation, Decision<CAStep> decision) = await rotator.PlanAsync(StopToken);
+        (CAObservation observation, Decision<CARotationStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
         string[] notes =
             decision.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.GetNotes(observation, TrustOnly)];

@@ -16,11 +16,13 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         var rotator = new GossipKeyRotator(WithProgress(cluster, $"Rotating the gossip key of {target}"), workload);
-        (GossipKeyObservation observation, Decision<GossipKeyStep> decision) = await rotator.PlanAsync(StopToken);
+        (GossipKeyObservation observation, Decision<GossipKeyRotationStep> decision) = await rotator.PlanAsync(
+            StopToken
+        );
         decision.Refusal?.Throw(target);
         bool isResumed = observation.StoredKeys is { Next: not null } or { Previous: not null };
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
-        bool isCorrection = decision.Step == GossipKeyStep.Correct;
+        bool isCorrection = decision.Step == GossipKeyRotationStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
         string question = $"{action} of {DescribePetSet(cluster, workload)}?";
         IEnumerable<string> notes = isCorrection

@@ -15,7 +15,7 @@ public sealed class OperationPreconditionsTests
         Assert.Equal(
             AllChanges.Except([.. StuckPods, ServerChange.SetResources, ServerChange.ReplaceEmpty]),
             FindBlocked(Given.Healthy().NoConsul(), static blocker =>
-                blocker is Blocker.Waiting { Precondition: OperationGate.KnownState }
+                blocker is Blocker.Waiting { Precondition: PreconditionKind.KnownState }
             )
         );
 
@@ -33,7 +33,7 @@ public sealed class OperationPreconditionsTests
         Assert.Equal(
             AllChanges.Except([ServerChange.SetResources]),
             FindBlocked(Given.Healthy().Signaled("consul-1"), static blocker =>
-                blocker is Blocker.Waiting { Precondition: OperationGate.InPlace }
+                blocker is Blocker.Waiting { Precondition: PreconditionKind.InPlace }
             )
         );
 

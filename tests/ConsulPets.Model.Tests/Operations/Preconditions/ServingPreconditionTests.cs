@@ -66,7 +66,7 @@ public sealed class ServingPreconditionTests
     [Theory]
     [InlineData(OperationKind.Restart, "^Correct the configuration files.*To find the cause")]
     [InlineData(OperationKind.Update, "^If you intend this, add -Force.*Undo-ConsulPetSet")]
-    public void Advice_depends_on_whether_the_operation_changes_the_template(OperationKind kind, string expected)
+    internal void Advice_depends_on_whether_the_operation_changes_the_template(OperationKind kind, string expected)
     {
         OperationView view = FirstUpdated.View(kind == OperationKind.Update ? Update : Given.Request(kind));
 

@@ -3,8 +3,7 @@ namespace ConsulPets.Operations;
 /// <summary>
 /// A precondition, which stops an operation until it is met. The model check proves that each one is needed.
 /// </summary>
-/// <remarks>This type is in the released interface, so its name and its values cannot change.</remarks>
-public enum OperationGate
+internal enum PreconditionKind
 {
     /// <summary>Nobody else has changed the set since the operation's last write. (OperationPlanner)</summary>
     Edits,
@@ -82,7 +81,7 @@ public enum OperationGate
     Service,
 
     /// <summary>Each temporary setting that the operation no longer needs is restored. (TemporarySettings)</summary>
-    Borrowed,
+    TemporarySetting,
 }
 
 /// <summary>What an operation is about to do.</summary>
