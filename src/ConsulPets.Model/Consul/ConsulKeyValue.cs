@@ -8,11 +8,7 @@ public abstract class ConsulKeyValue
 {
     private readonly KeyEntry entry;
 
-    private protected ConsulKeyValue(KeyEntry entry, string? address = null)
-    {
-        this.entry = entry;
-        Address = address;
-    }
+    private protected ConsulKeyValue(KeyEntry entry) => this.entry = entry;
 
     /// <summary>The full name.</summary>
     public string Key => entry.Name;
@@ -37,10 +33,6 @@ public abstract class ConsulKeyValue
 
     /// <summary>The admin partition in Consul Enterprise, otherwise <c>default</c>.</summary>
     public string ConsulPartition => entry.Scope.Partition;
-
-    // In a derived class, this property would move the released columns of a CSV file.
-    /// <summary>The value of -Address with which the key was read. Null for a pet set and for a snapshot.</summary>
-    public string? Address { get; }
 
     internal KeyEntry Entry => entry;
 

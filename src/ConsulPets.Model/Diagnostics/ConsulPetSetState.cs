@@ -46,7 +46,11 @@ public sealed record ConsulPetSetState : ClusterObject
     public required string Certificate { get; init; }
 
     /// <summary>The servers, including those without a Pod.</summary>
-    public IReadOnlyList<ConsulPetState> Servers { get; init; } = [];
+    public IReadOnlyList<ConsulPetState> Servers
+    {
+        get;
+        init => field = value as ResultList<ConsulPetState> ?? new(value);
+    } = new ResultList<ConsulPetState>(null);
 
     /// <summary>The latest events, oldest first.</summary>
     public IReadOnlyList<ConsulPetSetEvent> Events
@@ -56,7 +60,11 @@ public sealed record ConsulPetSetState : ClusterObject
     } = new ResultList<ConsulPetSetEvent>(null);
 
     /// <summary>The events that the previous state did not have.</summary>
-    public IReadOnlyList<ConsulPetSetEvent> NewEvents { get; init; } = [];
+    public IReadOnlyList<ConsulPetSetEvent> NewEvents
+    {
+        get;
+        init => field = value as ResultList<ConsulPetSetEvent> ?? new(value);
+    } = new ResultList<ConsulPetSetEvent>(null);
 
     /// <inheritdoc/>
     public override string ToString() => Name;

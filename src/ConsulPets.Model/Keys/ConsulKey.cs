@@ -4,10 +4,13 @@ namespace ConsulPets;
 public sealed class ConsulKey : ConsulKeyValue
 {
     internal ConsulKey(KeyEntry entry, DataLocation location)
-        : base(entry, location.Address) => Location = location;
+        : base(entry) => Location = location;
 
     /// <summary>The name of the pet set. Null if the key was read with -Address.</summary>
     public string? PetSet => Location.PetSet;
+
+    /// <summary>The value of -Address with which the key was read. Null for a pet set.</summary>
+    public string? Address => Location.Address;
 
     /// <inheritdoc cref="ClusterObject.Namespace"/>
     public string? Namespace => Location.Namespace;

@@ -84,13 +84,10 @@ public sealed class HabitTests : FakeShellTest
     [Fact]
     public void No_CSV_cell_is_the_name_of_a_type()
     {
-        // Released scripts get arrays for these, and the text of an array cannot change.
-        string[] arrays = ["ConsulPetSetState.Servers", "ConsulPetSetState.NewEvents"];
         PropertyInfo[] collections =
         [
             .. ResultTypes
                 .SelectMany(static type => type.GetProperties())
-                .Where(property => !arrays.Contains($"{property.DeclaringType!.Name}.{property.Name}"))
                 .Where(static property => property.PropertyType.IsInterface || property.PropertyType.IsArray),
         ];
 

@@ -22,16 +22,16 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     }
 
     [Fact]
-    public void Servers_and_new_events_of_a_state_are_arrays()
+    public void Servers_of_a_state_are_a_list_that_converts_to_text()
     {
         ShellResult result = Shell.Ok(
             """
             $state = Watch-ConsulPetSet consul @kube -For Stable
-            "$($state.Servers.Length) $($state.Servers -is [array]) $($state.NewEvents -is [array])"
+            "$($state.Servers.Length) $($state.Servers[1].Name) $($state.Servers.ToString())"
             """
         );
 
-        Assert.Equal("3 True True", $"{Assert.Single(result.Output)}");
+        Assert.Equal("3 consul-1 consul-0; consul-1; consul-2", $"{Assert.Single(result.Output)}");
     }
 
     [Fact]

@@ -247,6 +247,27 @@ public sealed class KeyEditCommandTests : FakeShellTest
         Assert.Equal("InvalidArgument", result.ErrorId);
     }
 
+    [Theory]
+    [Trait(Tier.Trait, Tier.CI)]
+    [InlineData("$key")]
+    [InlineData("$key | Select-Object *")]
+    [InlineData("$key | ConvertTo-Csv | ConvertFrom-Csv")]
+    public async Task Key_from_a_snapshot_has_no_address_and_goes_to_the_specified_set(string input)
+    {
+        string file = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-2.1", "snapshot.snap");
+        string script = $$"""
+            $key = Get-ConsulSnapshotKey '{{file}}' | Where-Object Value | Select-Object -First 1
+            {{input}} | Set-ConsulKey -PetSet consul @kube 6> $null
+            $written = Get-ConsulKey $key.Key -PetSet consul @kube
+            $written.Value -ceq $key.Value
+            $key, $written | ForEach-Object { $null -ne $_.PSObject.Properties['Address'] }
+            """;
+
+        (string output, _) = await RealPowerShell.RunAsync(Server, script);
+
+        Assert.Equal(["True", "False", "True"], output.Trim().Split(Environment.NewLine));
+    }
+
     [Fact]
     public void Key_does_not_go_back_to_another_cluster_with_the_same_names()
     {
