@@ -104,7 +104,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         )
         {
             entry = LogParser.Parse(entry, line, null);
-            if (entry.Severity < serverLevel && line.Length > 0)
+            if (entry.Level < serverLevel && line.Length > 0)
             {
                 await write(entry);
             }
@@ -136,7 +136,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             if (streamPosition.IsAfter(position))
             {
                 position = streamPosition;
-                if (entry.Severity >= query.Level.GetValueOrDefault())
+                if (entry.Level >= (query.Level ?? ConsulLogLevel.Trace))
                 {
                     await write(entry);
                 }

@@ -1,12 +1,15 @@
 using System.Globalization;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Converters;
 
 namespace ConsulPets;
 
 /// <summary>The severity of a line in a log.</summary>
+[JsonConverter(typeof(StringEnumConverter))]
 public enum ConsulLogLevel
 {
     /// <summary>The most detailed level.</summary>
-    Trace,
+    Trace = 1,
 
     /// <summary>Details such as each request.</summary>
     Debug,
@@ -37,9 +40,7 @@ public sealed record ConsulPetLogEntry : ClusterObject
     public required string Container { get; init; }
 
     /// <summary>The severity. A line without one continues the previous line, and has its level.</summary>
-    public string Level => Severity.ToString();
-
-    internal ConsulLogLevel Severity { get; init; } = ConsulLogLevel.Info;
+    public ConsulLogLevel Level { get; init; } = ConsulLogLevel.Info;
 
     /// <summary>
     /// The part of Consul, for example <c>agent.server.raft</c>, or the name of another container. Can be empty.

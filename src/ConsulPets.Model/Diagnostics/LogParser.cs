@@ -108,7 +108,7 @@ internal static partial class LogParser
         previousEntry with
         {
             Time = ParseTime(time)?.LocalDateTime ?? previousEntry.Time,
-            Severity = ParseLevel(level),
+            Level = ParseLevel(level),
             Component = component,
             Message = message,
         };

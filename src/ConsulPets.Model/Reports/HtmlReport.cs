@@ -87,11 +87,13 @@ internal static class HtmlReport
     {
         string subject = set.IsService ? "Consul service" : "Consul servers";
         XElement caption = Tag("p", "note", Join(subject, set.Context, report.Time));
-        string badgeClasses = set.Status is PetSetStatus.Healthy or CheckResult.Passed ? "badge Passed" : "badge";
+        string badgeClasses = set.Status is PetSetStatus.Healthy or nameof(CheckResult.Passed)
+            ? "badge Passed"
+            : "badge";
         XElement heading = Tag("h1", null, $"{set.Name} ", Tag("span", badgeClasses, set.Status));
         XElement? message = set.State is null ? null : RenderCollapsible(null, set.State.Message, ". ");
         XElement checksLink = Tag("a", "state", new XAttribute("href", Invariant($"#checks{index}")), set.Counts);
-        return Tag("header", report.GetResult(set), caption, heading, message, checksLink);
+        return Tag("header", report.GetResult(set).ToString(), caption, heading, message, checksLink);
     }
 
     private static IEnumerable<XElement> RenderFacts(ReportedSet set)
@@ -99,7 +101,7 @@ internal static class HtmlReport
         foreach ((string name, string checkName, string value) in set.Facts)
         {
             ConsulPetSetCheck? finding = set.Findings.FirstOrDefault(check => check.Name == checkName);
-            yield return Tag("div", finding?.Result, Tag("dt", "note", name), Tag("dd", null, value));
+            yield return Tag("div", finding?.Result.ToString(), Tag("dt", "note", name), Tag("dd", null, value));
         }
     }
 
@@ -149,7 +151,7 @@ internal static class HtmlReport
 
     private static XElement RenderServer(ConsulPetState server)
     {
-        (string result, string sign) = server switch
+        (CheckResult result, string sign) = server switch
         {
             { Healthy: false } => (CheckResult.Failed, "✕"),
             { Reason: not null } => (CheckResult.Warning, "!"),
@@ -202,7 +204,7 @@ internal static class HtmlReport
         Tag(
             "div",
             $"check {check.Result}",
-            Tag("h3", null, Tag("span", "badge", check.Result), $" {check.Name}"),
+            Tag("h3", null, Tag("span", "badge", check.Result.ToString()), $" {check.Name}"),
             Tag("div", null, Tag("p", null, check.Detail), check.Fix is null ? null : Tag("code", null, check.Fix))
         );
 

@@ -42,7 +42,7 @@ internal static partial class MarkdownReport
         }
 
         IEnumerable<ConsulPetSetCheck> otherChecks = set.Checks.Except(set.Findings);
-        foreach (IGrouping<string, ConsulPetSetCheck> group in otherChecks.GroupBy(static check => check.Result))
+        foreach (IGrouping<CheckResult, ConsulPetSetCheck> group in otherChecks.GroupBy(static check => check.Result))
         {
             string names = string.Join(", ", group.Select(static check => check.Name));
             yield return $"{group.Key}: {names}.";
@@ -69,7 +69,7 @@ internal static partial class MarkdownReport
 
     private static string RenderRow(IEnumerable<string?> cells) => $"| {string.Join(" | ", cells.Select(Escape))} |";
 
-    private static string GetIcon(string result) =>
+    private static string GetIcon(CheckResult result) =>
         result switch
         {
             CheckResult.Passed => "✅",

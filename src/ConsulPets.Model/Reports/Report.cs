@@ -41,7 +41,7 @@ internal sealed record Report(
         };
 
     /// <summary>Returns Failed, Warning, or Passed.</summary>
-    public string GetResult(ReportedSet set)
+    public CheckResult GetResult(ReportedSet set)
     {
         if (HasFailure(set))
         {

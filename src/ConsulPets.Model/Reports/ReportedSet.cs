@@ -25,7 +25,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         {
             if (IsService)
             {
-                return PetSetChecks.IsSuccess(Checks) ? CheckResult.Passed : CheckResult.Failed;
+                return PetSetChecks.IsSuccess(Checks) ? nameof(CheckResult.Passed) : nameof(CheckResult.Failed);
             }
 
             return State?.Status ?? "Not checked";
@@ -178,8 +178,8 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     private static ReportedSet AddContextToName(ReportedSet set) =>
         set.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set;
 
-    private static string FormatCount(IGrouping<string, ConsulPetSetCheck> checks) =>
+    private static string FormatCount(IGrouping<CheckResult, ConsulPetSetCheck> checks) =>
         checks.Key == CheckResult.Warning
             ? Phrases.Count(checks.Count(), "warning")
-            : Invariant($"{checks.Count()} {checks.Key.ToLowerInvariant()}");
+            : Invariant($"{checks.Count()} {checks.Key.ToString().ToLowerInvariant()}");
 }

@@ -76,7 +76,7 @@ internal sealed class CheckEvidence
             return CheckVerdict.Unknown(reason);
         }
 
-        string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
+        CheckResult result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
         return verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" };
     }
 }

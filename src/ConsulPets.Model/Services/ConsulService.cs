@@ -7,7 +7,7 @@ public sealed record ConsulService : ClusterObject
     public required string Name { get; init; }
 
     /// <summary>The worst status of an instance: Passing, Warning, or Critical.</summary>
-    public required string Status { get; init; }
+    public required ConsulServiceStatus Status { get; init; }
 
     /// <summary>The number of instances whose checks all pass.</summary>
     public required int Passing { get; init; }
@@ -41,7 +41,7 @@ public sealed record ConsulServiceInstance : ClusterObject
     public required string Id { get; init; }
 
     /// <summary>The worst status of a check: Passing, Warning, or Critical.</summary>
-    public required string Status { get; init; }
+    public required ConsulServiceStatus Status { get; init; }
 
     /// <summary>The address of the instance, or else that of its node.</summary>
     public required string Address { get; init; }

@@ -19,7 +19,7 @@ internal enum ServiceCheckName
 /// <summary>The checks of Test-ConsulService.</summary>
 internal static class ServiceChecks
 {
-    private static readonly string[] ResultOrder = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
+    private static readonly CheckResult[] ResultOrder = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
 
     /// <summary>Returns a result for each check, starting with the earliest check that fails.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceResults results)
@@ -121,7 +121,7 @@ internal static class ServiceChecks
         return LogTail.Quote(string.Join(' ', lines));
     }
 
-    private static int GetResultRank(string result)
+    private static int GetResultRank(CheckResult result)
     {
         int index = Array.IndexOf(ResultOrder, result);
         return index >= 0 ? index : ResultOrder.Length;

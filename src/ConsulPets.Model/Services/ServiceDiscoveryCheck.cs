@@ -148,7 +148,7 @@ internal static class ServiceDiscoveryCheck
         if (!hasPassingInstance && view.RequireSettings() is { DnsOmitsWarnings: true })
         {
             // A service that ACLs hide from DNS can have callers that do not use it.
-            string result = view.RequireIsPublic() is false ? CheckResult.Warning : CheckResult.Failed;
+            CheckResult result = view.RequireIsPublic() is false ? CheckResult.Warning : CheckResult.Failed;
             return new CheckVerdict(
                 result,
                 "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "

@@ -87,7 +87,7 @@ internal static class ServiceHealthCheck
         [
             .. instances.Where(static candidate => !candidate.IsPassing).Select(static candidate => candidate.Id),
         ];
-        string result = healthyCount == 0 ? CheckResult.Failed : CheckResult.Warning;
+        CheckResult result = healthyCount == 0 ? CheckResult.Failed : CheckResult.Warning;
         string detail =
             $"{healthyCount} of {Phrases.Count(instances.Length, noun)} can serve. "
             + $"The check '{check.Name}' of {owner} has the status {check.Status}{output}{remedy}";

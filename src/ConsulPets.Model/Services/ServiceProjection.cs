@@ -3,10 +3,6 @@ namespace ConsulPets.Services;
 /// <summary>Turns the instances in the catalog into the results of Get-ConsulService.</summary>
 internal static class ServiceProjection
 {
-    private const string Passing = "Passing";
-    private const string Warning = "Warning";
-    private const string Critical = "Critical";
-
     /// <summary>
     /// Adds the checks of each sidecar to its instance. A proxy without one counts as an instance of its service.
     /// </summary>
@@ -65,7 +61,7 @@ internal static class ServiceProjection
         {
             Name = instance.Service ?? string.Empty,
             Id = instance.Id,
-            Status = GetStatus(instance.IsCritical, instance.IsPassing),
+            Status = GetStatus(instance),
             Address = instance.Address,
             Port = instance.Port,
             Node = instance.Node,
@@ -104,10 +100,10 @@ internal static class ServiceProjection
         return new ConsulService
         {
             Name = first.Name,
-            Status = GetStatus(Count(Critical) > 0, Count(Passing) == instances.Length),
-            Passing = Count(Passing),
-            Warning = Count(Warning),
-            Critical = Count(Critical),
+            Status = instances.Max(static instance => instance.Status),
+            Passing = Count(ConsulServiceStatus.Passing),
+            Warning = Count(ConsulServiceStatus.Warning),
+            Critical = Count(ConsulServiceStatus.Critical),
             Tags = [.. tags.Order(StringComparer.Ordinal)],
             PetSet = first.PetSet,
             Namespace = first.Namespace,
@@ -117,16 +113,16 @@ internal static class ServiceProjection
             IsFromAllNamespaces = first.IsFromAllNamespaces,
         };
 
-        int Count(string status) => instances.Count(instance => instance.Status == status);
+        int Count(ConsulServiceStatus status) => instances.Count(instance => instance.Status == status);
     }
 
-    private static string GetStatus(bool isCritical, bool isPassing)
+    private static ConsulServiceStatus GetStatus(CatalogInstance instance)
     {
-        if (isCritical)
+        if (instance.IsCritical)
         {
-            return Critical;
+            return ConsulServiceStatus.Critical;
         }
 
-        return isPassing ? Passing : Warning;
+        return instance.IsPassing ? ConsulServiceStatus.Passing : ConsulServiceStatus.Warning;
     }
 }

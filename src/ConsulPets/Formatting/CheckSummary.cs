@@ -49,8 +49,9 @@ internal static class CheckSummary
             detail = [.. detail[..KeptLines], "[see the table above]", .. detail[^KeptLines..]];
         }
 
-        string padding = Indent[finding.Result.Length..];
-        yield return TableCell.State(host, finding.Result) + padding + string.Join($"\n{Indent}", detail);
+        string result = finding.Result.ToString();
+        string padding = Indent[result.Length..];
+        yield return TableCell.State(host, result) + padding + string.Join($"\n{Indent}", detail);
 
         // Without line breaks, the user can copy the command.
         if (finding.Fix is not null)

@@ -18,11 +18,11 @@ public static class LogText
     public static string Line(ConsulPetLogEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        string level = entry.Severity switch
+        string level = entry.Level switch
         {
             ConsulLogLevel.Error => Colorize(Red, "ERROR"),
             ConsulLogLevel.Warning => Colorize(Yellow, "WARN "),
-            _ => entry.Level.ToUpperInvariant().PadRight(5),
+            _ => entry.Level.ToString().ToUpperInvariant().PadRight(5),
         };
         string timeFormat = entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff";
         string time = entry.Time.ToString(timeFormat, CultureInfo.InvariantCulture);

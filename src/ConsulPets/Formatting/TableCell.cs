@@ -40,8 +40,8 @@ public static class TableCell
         ArgumentNullException.ThrowIfNull(host);
         string? color = state switch
         {
-            "False" or CheckResult.Failed or "NoLeader" or "Unreachable" or "Critical" => Red,
-            CheckResult.Warning or CheckResult.Unknown or "Degraded" or "Leaving" or "Left" => Yellow,
+            "False" or "Failed" or "NoLeader" or "Unreachable" or "Critical" => Red,
+            "Warning" or "Unknown" or "Degraded" or "Leaving" or "Left" => Yellow,
             _ => null,
         };
         bool showsColor =

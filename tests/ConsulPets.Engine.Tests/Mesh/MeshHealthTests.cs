@@ -19,7 +19,7 @@ public class MeshHealthTests : RecordedMeshTest
             """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
         );
         Entry(Resources[0]).Remove("Meta");
-        return AssertAsync("Warning", "its rules do not apply.*elete the entry");
+        return AssertAsync(CheckResult.Warning, "its rules do not apply.*elete the entry");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public class MeshHealthTests : RecordedMeshTest
             """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
         );
         Entry(Resources[0])["Meta"]!["consul.hashicorp.com/source-datacenter"] = "dc2";
-        return AssertAsync("Passed", Healthy);
+        return AssertAsync(CheckResult.Passed, Healthy);
     }
 
     [Fact]
@@ -50,13 +50,13 @@ public class MeshHealthTests : RecordedMeshTest
             """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
         );
         Entry(gateway)["Meta"]!["consul.hashicorp.com/source-datacenter"] = "dc2";
-        return AssertAsync("Skipped", "Not checked: whether it applies the same rules");
+        return AssertAsync(CheckResult.Skipped, "Not checked: whether it applies the same rules");
     }
 
     [Theory]
-    [InlineData(1, "Skipped")]
-    [InlineData(1_000_000, "Warning")]
-    public async Task Rejected_resource_counts_after_the_start_of_the_injector(int minutes, string expected)
+    [InlineData(1, CheckResult.Skipped)]
+    [InlineData(1_000_000, CheckResult.Warning)]
+    public async Task Rejected_resource_counts_after_the_start_of_the_injector(int minutes, CheckResult expected)
     {
         Resources[0]["status"] = JsonNode.Parse(
             """{"conditions":[{"type":"Synced","status":"False","reason":"ConsulAgentError"}]}"""
@@ -86,7 +86,7 @@ public class MeshHealthTests : RecordedMeshTest
     {
         Resources[0]["status"] = null;
         Resources[0]["metadata"]!["creationTimestamp"] = InjectorStart.AddMinutes(59);
-        return AssertAsync("Passed", Healthy);
+        return AssertAsync(CheckResult.Passed, Healthy);
     }
 
     [Theory]
@@ -117,9 +117,9 @@ public class MeshHealthTests : RecordedMeshTest
     }
 
     [Theory]
-    [InlineData(31, "Passed")]
-    [InlineData(30, "Warning")]
-    public async Task Second_gateway_Pod_can_wait_for_a_node(int since, string expected)
+    [InlineData(31, CheckResult.Passed)]
+    [InlineData(30, CheckResult.Warning)]
+    public async Task Second_gateway_Pod_can_wait_for_a_node(int since, CheckResult expected)
     {
         Pods["second"] = Pods["edge"].DeepClone();
         Pods["second"]["metadata"]!["name"] = "edge-2";
@@ -145,7 +145,7 @@ public class MeshHealthTests : RecordedMeshTest
     {
         Pods["web"]["status"] = JsonNode.Parse("""{"conditions":[{"type":"PodScheduled","status":"False"}]}""");
         Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
-        return AssertAsync("Passed", "Found no fault");
+        return AssertAsync(CheckResult.Passed, "Found no fault");
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public class MeshHealthTests : RecordedMeshTest
         Pods["web"]["status"]!["containerStatuses"]![0]!["state"] = null;
         Sidecar["restartCount"] = restarts;
         Pods["api"] = JsonNode.Parse($"{Pods["web"]}".Replace("\"web-", "\"api-", StringComparison.Ordinal))!;
-        return AssertAsync("Warning", "No sidecar of the mesh is ready");
+        return AssertAsync(CheckResult.Warning, "No sidecar of the mesh is ready");
     }
 
     private static void MarkUnready(JsonNode pod, DateTimeOffset since)

@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Tests.Mesh;
 public class MeshTests : RecordedMeshTest
 {
     [Fact]
-    public Task Recorded_mesh_passes() => AssertAsync("Passed", Healthy);
+    public Task Recorded_mesh_passes() => AssertAsync(CheckResult.Passed, Healthy);
 
     [Fact]
     public Task Injector_of_other_servers_is_skipped()
@@ -19,7 +19,7 @@ public class MeshTests : RecordedMeshTest
         Pods["injector"] = JsonNode.Parse(
             $"{Pods["injector"]}".Replace("consul.default.svc", "consul.other.svc", StringComparison.Ordinal)
         )!;
-        return AssertAsync("Skipped", "No injector");
+        return AssertAsync(CheckResult.Skipped, "No injector");
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public class MeshTests : RecordedMeshTest
     public async Task Workload_without_a_token_needs_a_restart(string name, string namespaceName)
     {
         Tokens.RemoveAll(token => Has(token, $"{namespaceName}/{name}"));
-        CheckVerdict verdict = await AssertAsync("Failed", "token");
+        CheckVerdict verdict = await AssertAsync(CheckResult.Failed, "token");
         Assert.Equal([$"{namespaceName}/{name}"], verdict.Target);
         Assert.Equal(
             $"kubectl rollout restart deployment {name} --namespace {namespaceName}",
@@ -42,7 +42,7 @@ public class MeshTests : RecordedMeshTest
     public Task Token_of_an_earlier_process_in_the_Pod_does_not_count()
     {
         (Sidecar["restartCount"], Sidecar["state"]!["running"]!["startedAt"]) = (1, "2099-01-01T00:00:00Z");
-        return AssertAsync("Failed", "no token for 1 Pod of chart-app/web");
+        return AssertAsync(CheckResult.Failed, "no token for 1 Pod of chart-app/web");
     }
 
     [Fact]
@@ -50,16 +50,16 @@ public class MeshTests : RecordedMeshTest
     {
         ForgetWeb();
         (Sidecar["ready"], Sidecar["state"]!["running"]!["startedAt"]) = (false, Lab.Cluster.Clock.GetUtcNow());
-        await AssertAsync("Passed", Healthy);
+        await AssertAsync(CheckResult.Passed, Healthy);
         (Sidecar["ready"], Pods["web"]["metadata"]!["deletionTimestamp"]) = (true, Lab.Cluster.Clock.GetUtcNow());
-        await AssertAsync("Passed", Healthy);
+        await AssertAsync(CheckResult.Passed, Healthy);
     }
 
     [Fact]
     public Task Fault_in_only_one_read_does_not_count()
     {
         Lab.Server.FailNext(2, "GET", ".*/v1/acl/tokens", 200, "[]");
-        return AssertAsync("Passed", Healthy);
+        return AssertAsync(CheckResult.Passed, Healthy);
     }
 
     [Theory]
@@ -88,17 +88,17 @@ public class MeshTests : RecordedMeshTest
     {
         ForgetWeb();
         Pods["web"]["metadata"]!["labels"]!["app"] = "other";
-        return AssertAsync("Passed", "No Kubernetes Service selects 1 Pod of chart-app/web");
+        return AssertAsync(CheckResult.Passed, "No Kubernetes Service selects 1 Pod of chart-app/web");
     }
 
     [Theory]
-    [InlineData(".*/v1/acl/auth-methods", 403, "Passed", "Not checked: login tokens")]
-    [InlineData(".*/v1alpha1/meshes", 403, "Passed", "Not checked: custom resources.*mesh.yaml")]
-    [InlineData(".*/v1/acl/token/self", 403, "Passed", "Not checked: service instances, config entries")]
-    [InlineData("/api/v1/pods", 403, "Skipped", "in this namespace")]
-    [InlineData("/api/v1/pods", 500, "Unknown", "Cannot read Pods in other namespaces")]
-    [InlineData(".*/v1/acl/tokens", 500, "Unknown", "Cannot read login tokens")]
-    public Task Part_that_cannot_be_read_is_named(string path, int status, string result, string detail)
+    [InlineData(".*/v1/acl/auth-methods", 403, CheckResult.Passed, "Not checked: login tokens")]
+    [InlineData(".*/v1alpha1/meshes", 403, CheckResult.Passed, "Not checked: custom resources.*mesh.yaml")]
+    [InlineData(".*/v1/acl/token/self", 403, CheckResult.Passed, "Not checked: service instances, config entries")]
+    [InlineData("/api/v1/pods", 403, CheckResult.Skipped, "in this namespace")]
+    [InlineData("/api/v1/pods", 500, CheckResult.Unknown, "Cannot read Pods in other namespaces")]
+    [InlineData(".*/v1/acl/tokens", 500, CheckResult.Unknown, "Cannot read login tokens")]
+    public Task Part_that_cannot_be_read_is_named(string path, int status, CheckResult result, string detail)
     {
         Answer(path, status, status == 403 ? "Permission denied" : "broken");
         return AssertAsync(result, detail);
@@ -125,7 +125,7 @@ public class MeshTests : RecordedMeshTest
         Entry(kind, name)[field] = JsonNode.Parse(value);
         Assert.Matches(
             "restart deployment consul-connect-injector",
-            $"{(await AssertAsync("Failed", $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.ToCommand("consul")}"
+            $"{(await AssertAsync(CheckResult.Failed, $"'Synced': \\w+ chart-app/{name}\\.")).Fix!.ToCommand("consul")}"
         );
         Assert.Null((await CheckAsync(minutes: 1)).Fix);
     }
@@ -237,7 +237,7 @@ public class MeshTests : RecordedMeshTest
         Pods["injector"]["metadata"]!["labels"]!["component"] = "sync-catalog";
         Array.ForEach(["gateway", "web", "edge"], name => Pods.Remove(name));
         Entries.Clear();
-        return AssertAsync("Skipped", "No injector");
+        return AssertAsync(CheckResult.Skipped, "No injector");
     }
 
     [Theory]
@@ -250,7 +250,7 @@ public class MeshTests : RecordedMeshTest
     {
         ForgetWeb();
         Answer("/api/v1/namespaces/chart-app/services", status, services);
-        return AssertAsync("Passed", "1 Pod of chart-app/web");
+        return AssertAsync(CheckResult.Passed, "1 Pod of chart-app/web");
     }
 
     [Fact]
@@ -261,7 +261,7 @@ public class MeshTests : RecordedMeshTest
         {
             ["consul.hashicorp.com/kubernetes-service"] = "gone",
         };
-        return AssertAsync("Passed", "No Kubernetes Service selects 1 Pod of chart-app/web");
+        return AssertAsync(CheckResult.Passed, "No Kubernetes Service selects 1 Pod of chart-app/web");
     }
 
     [Fact]
@@ -312,7 +312,9 @@ public class MeshTests : RecordedMeshTest
     {
         Answer(".*/connect/ca/roots", 200, """{"TrustDomain":"restored.consul"}""");
         Answer(".*consul-1.*/v1/agent/connect/ca/roots", 200, """{"TrustDomain":"replaced.consul"}""");
-        Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
+        Assert.IsType<Suggestion.Restart>(
+            (await AssertAsync(CheckResult.Failed, @"from before a restore: consul-1\.")).Fix
+        );
         Assert.Matches(
             "\nRestart-ConsulPetSet consul",
             string.Join('\n', MeshRestoreRules.DescribeResult(await FindFaultsAsync(), await Lab.WorkloadAsync()))

@@ -7,10 +7,14 @@ namespace ConsulPets.Engine.Tests.Mesh;
 public class NamelessTokenTests : RecordedMeshTest
 {
     [Theory]
-    [InlineData("sync-catalog", "2099-01-01T00:00:00Z", "Passed")]
-    [InlineData("sync-catalog", "2020-01-01T00:00:00Z", "Failed")]
-    [InlineData("other", "2099-01-01T00:00:00Z", "Failed")]
-    public async Task Catalog_sync_needs_a_current_token_of_its_component(string component, string time, string result)
+    [InlineData("sync-catalog", "2099-01-01T00:00:00Z", CheckResult.Passed)]
+    [InlineData("sync-catalog", "2020-01-01T00:00:00Z", CheckResult.Failed)]
+    [InlineData("other", "2099-01-01T00:00:00Z", CheckResult.Failed)]
+    public async Task Catalog_sync_needs_a_current_token_of_its_component(
+        string component,
+        string time,
+        CheckResult result
+    )
     {
         string pod = $"{Pods["injector"]}".Replace("connect-injector", "sync-catalog", StringComparison.Ordinal);
         Pods["sync"] = JsonNode.Parse(pod)!;
@@ -40,7 +44,7 @@ public class NamelessTokenTests : RecordedMeshTest
 
         CheckVerdict verdict = await CheckAsync();
 
-        Assert.Equal("Passed", verdict.Result);
+        Assert.Equal(CheckResult.Passed, verdict.Result);
         Assert.Contains("1 Pod of chart-app/web were not checked", verdict.Detail, StringComparison.Ordinal);
     }
 

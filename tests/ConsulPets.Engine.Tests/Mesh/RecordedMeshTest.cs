@@ -46,7 +46,7 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     }
 
     /// <param name="minutes">How long the injector has been running.</param>
-    private protected async Task<CheckVerdict> AssertAsync(string result, string detail)
+    private protected async Task<CheckVerdict> AssertAsync(CheckResult result, string detail)
     {
         CheckVerdict verdict = await CheckAsync();
         Assert.Matches(detail, verdict.Detail);

@@ -68,7 +68,7 @@ public class AgentTokensCheckTests
     [InlineData(new[] { 200, 180 }, CheckResult.Passed)]
     public void Unknown_token_fails_while_the_server_keeps_logging_it_although_its_entry_is_complete(
         int[] secondsAgo,
-        string result
+        CheckResult result
     )
     {
         ObservedServing log = GivenLog.Of(
@@ -138,7 +138,7 @@ public class AgentTokensCheckTests
     public void Updates_that_stay_blocked_are_a_warning_whatever_the_catalog_shows(
         int[] secondsAgo,
         bool readsCatalog,
-        string result
+        CheckResult result
     )
     {
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);

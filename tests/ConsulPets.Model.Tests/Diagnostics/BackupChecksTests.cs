@@ -26,7 +26,7 @@ public class BackupChecksTests
 
     private static readonly Dictionary<
         string,
-        (ObservedBackups? Backups, string Result, string Detail, string? Fix)
+        (ObservedBackups? Backups, CheckResult Result, string Detail, string? Fix)
     > Cases = new()
     {
         ["never enabled"] = (null, CheckResult.Skipped, "not enabled", null),
@@ -211,7 +211,7 @@ public class BackupChecksTests
     [MemberData(nameof(Names))]
     public void Newest_tested_backup_decides(string name)
     {
-        (ObservedBackups? backups, string result, string detail, string? fix) = Cases[name];
+        (ObservedBackups? backups, CheckResult result, string detail, string? fix) = Cases[name];
         ConsulPetSetCheck check = CheckInput
             .Healthy()
             .WithSurroundings(around =>

@@ -45,7 +45,7 @@ public class CapacityChecksTests
         long size,
         long free,
         long heap,
-        string result
+        CheckResult result
     ) =>
         Assert.Equal(
             result,
@@ -87,7 +87,7 @@ public class CapacityChecksTests
     [InlineData(60, 95, 100, CheckResult.Warning)]
     [InlineData(269, 488, 560, CheckResult.Warning)]
     [InlineData(60, 95, null, CheckResult.Passed)]
-    public void Memory_warns_near_the_limit(long heap, long reserved, int? limit, string result) =>
+    public void Memory_warns_near_the_limit(long heap, long reserved, int? limit, CheckResult result) =>
         Assert.Equal(result, Memory(heap, reserved, new(MemoryLimit: limit * Mi)).Result);
 
     [Theory]
@@ -147,7 +147,7 @@ public class CapacityChecksTests
         long heap,
         double writes,
         double age,
-        string result
+        CheckResult result
     )
     {
         var log = new LeaderLog(writes, TrailingLogs: 10_240, LastIndex: 115_000, SnapshotIndex: 100_000, age);
@@ -169,7 +169,7 @@ public class CapacityChecksTests
     public void MeshCA_judges_the_root_and_the_newest_intermediate(
         int root,
         int intermediate,
-        string result,
+        CheckResult result,
         string detail
     )
     {

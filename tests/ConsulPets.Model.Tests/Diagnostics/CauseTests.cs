@@ -113,9 +113,9 @@ public sealed class CauseTests
         );
 
     [Theory]
-    [InlineData(600, "Warning")]
-    [InlineData(7200, "Passed")]
-    public void Server_that_was_killed_and_runs_again_warns_for_an_hour(int secondsAgo, string first)
+    [InlineData(600, CheckResult.Warning)]
+    [InlineData(7200, CheckResult.Passed)]
+    public void Server_that_was_killed_and_runs_again_warns_for_an_hour(int secondsAgo, CheckResult first)
     {
         ObservedContainer container = Container(reason: "OOMKilled", secondsAgo: secondsAgo) with
         {

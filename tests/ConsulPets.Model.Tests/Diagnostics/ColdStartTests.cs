@@ -81,9 +81,9 @@ public sealed class ColdStartTests
     }
 
     [Theory]
-    [InlineData("curl localhost:8500/v1/status/leader | grep 8300", "Warning")]
-    [InlineData("consul members", "Passed")]
-    public void Start_in_order_warns_only_with_a_probe_that_needs_a_leader(string probe, string result)
+    [InlineData("curl localhost:8500/v1/status/leader | grep 8300", CheckResult.Warning)]
+    [InlineData("consul members", CheckResult.Passed)]
+    public void Start_in_order_warns_only_with_a_probe_that_needs_a_leader(string probe, CheckResult result)
     {
         CheckInput input = CheckInput
             .Healthy()
@@ -162,9 +162,13 @@ public sealed class ColdStartTests
         Assert.Equal(CheckResult.Skipped, Check(Sound with { Trial = new() }).Result);
 
     [Theory]
-    [InlineData(false, "Skipped", "::warning")]
-    [InlineData(true, "Unknown", "::error")]
-    public void Check_that_cannot_run_says_why_and_fails_only_a_deep_gate(bool deep, string result, string annotation)
+    [InlineData(false, CheckResult.Skipped, "::warning")]
+    [InlineData(true, CheckResult.Unknown, "::error")]
+    public void Check_that_cannot_run_says_why_and_fails_only_a_deep_gate(
+        bool deep,
+        CheckResult result,
+        string annotation
+    )
     {
         ObservedStart denied = Sound with
         {

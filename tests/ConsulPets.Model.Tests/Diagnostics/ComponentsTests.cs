@@ -11,10 +11,10 @@ public sealed class ComponentsTests
     private static readonly MemoryKill Kill = new("main", 14 << 20, IsCurrent: true);
 
     [Theory]
-    [InlineData(119, true, "Skipped")]
-    [InlineData(120, false, "Warning")]
-    [InlineData(120, true, "Failed")]
-    public void Component_is_down_after_two_minutes(int seconds, bool isDeep, string expected) =>
+    [InlineData(119, true, CheckResult.Skipped)]
+    [InlineData(120, false, CheckResult.Warning)]
+    [InlineData(120, true, CheckResult.Failed)]
+    public void Component_is_down_after_two_minutes(int seconds, bool isDeep, CheckResult expected) =>
         Assert.Equal(expected, Evaluate(isDeep, null, Injector(Pod(isReady: false, seconds))).Result);
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ComponentsTests
     [Fact]
     public void Pod_that_cannot_end_does_not_hide_a_failed_dry_run() =>
         Assert.Equal(
-            "Failed",
+            CheckResult.Failed,
             Evaluate(
                 isDeep: true,
                 new("demo", false, "x509"),
@@ -192,16 +192,16 @@ public sealed class ComponentsTests
     }
 
     [Theory]
-    [InlineData(null, false, "Passed")]
-    [InlineData(null, true, "Failed")]
-    [InlineData("connection refused", false, "Warning")]
-    public void Dry_run_decides_about_an_injector_without_replicas(string? error, bool isDeep, string expected) =>
+    [InlineData(null, false, CheckResult.Passed)]
+    [InlineData(null, true, CheckResult.Failed)]
+    [InlineData("connection refused", false, CheckResult.Warning)]
+    public void Dry_run_decides_about_an_injector_without_replicas(string? error, bool isDeep, CheckResult expected) =>
         Assert.Equal(expected, Evaluate(isDeep, new("demo", false, error), Injector() with { Replicas = 0 }).Result);
 
     [Theory]
-    [InlineData(5, "Skipped")]
-    [InlineData(600, "Failed")]
-    public void Failed_dry_run_counts_after_the_start_of_the_injector(int seconds, string expected) =>
+    [InlineData(5, CheckResult.Skipped)]
+    [InlineData(600, CheckResult.Failed)]
+    public void Failed_dry_run_counts_after_the_start_of_the_injector(int seconds, CheckResult expected) =>
         Assert.Equal(
             expected,
             Evaluate(isDeep: true, new("demo", false, "x509"), Injector(Pod(isReady: true, seconds))).Result
@@ -229,7 +229,7 @@ public sealed class ComponentsTests
             ListFailure = new(ErrorId.KubernetesForbidden, "Forbidden.", string.Empty),
         };
 
-        Assert.Equal("Skipped", ComponentsCheck.Evaluate(components, Now, isDeep: true).Result);
+        Assert.Equal(CheckResult.Skipped, ComponentsCheck.Evaluate(components, Now, isDeep: true).Result);
     }
 
     private static PodState Pod(bool isReady, int seconds = 600) =>

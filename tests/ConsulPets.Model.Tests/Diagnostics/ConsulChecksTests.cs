@@ -61,7 +61,9 @@ public class ConsulChecksTests
 
     [Fact]
     public void Healthy_DaemonSet_passes_every_check() =>
-        Assert.All(CheckInput.HealthyDaemonSet().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
+        Assert.All(CheckInput.HealthyDaemonSet().Run(), static check =>
+            Assert.Matches("Passed|Skipped", $"{check.Result}")
+        );
 
     private static readonly Dictionary<string, int> Key = new() { ["old"] = 3 };
 
@@ -313,7 +315,7 @@ public class ConsulChecksTests
                 }
             )
             .Run();
-        Dictionary<string, string> results = checks.ToDictionary(
+        Dictionary<string, CheckResult> results = checks.ToDictionary(
             static check => check.Name,
             static check => check.Result
         );
@@ -366,7 +368,7 @@ public class ConsulChecksTests
     [Fact]
     public void Failed_checks_are_first_and_skipped_checks_last()
     {
-        string[] results =
+        CheckResult[] results =
         [
             .. CheckInput
                 .Healthy()
@@ -392,7 +394,7 @@ public class ConsulChecksTests
         );
         Assert.Equal(
             results.Distinct(),
-            results.Aggregate(new List<string>(), static (runs, result) =>
+            results.Aggregate(new List<CheckResult>(), static (runs, result) =>
                 runs.Count == 0 || runs[^1] != result ? [.. runs, result] : runs
             )
         );

@@ -6,10 +6,10 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class GossipKeyCheckTests
 {
     [Theory]
-    [InlineData("4/5 nodes reported success", false, "Skipped")]
-    [InlineData("4/5 nodes reported success", true, "Warning")]
-    [InlineData("1/5 nodes reported failure", false, "Warning")]
-    public void Silent_member_is_no_warning_while_an_agent_is_down(string error, bool isAgentReady, string result)
+    [InlineData("4/5 nodes reported success", false, CheckResult.Skipped)]
+    [InlineData("4/5 nodes reported success", true, CheckResult.Warning)]
+    [InlineData("1/5 nodes reported failure", false, CheckResult.Warning)]
+    public void Silent_member_is_no_warning_while_an_agent_is_down(string error, bool isAgentReady, CheckResult result)
     {
         var pod = new PodState("default", "client-a", "uid", "consul") { IsReady = isAgentReady, Since = Given.Now };
         var agents = new ObservedComponent(

@@ -9,7 +9,7 @@ public sealed class LogParserTests
         PetSet = "consul",
         Pet = "consul-0",
         Container = "consul",
-        Severity = ConsulLogLevel.Warning,
+        Level = ConsulLogLevel.Warning,
         Component = "before",
     };
 

@@ -5,20 +5,20 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class NetworkChecksTests
 {
     [Theory]
-    [InlineData("dc1", "Alive Left", "Connected", "Passed")]
-    [InlineData("dc1", "Alive Failed", "Degraded", "Warning")]
-    [InlineData("dc1", "Alive Leaving", "Connected", "Passed")]
-    [InlineData("dc1", "Alive None", "Degraded", "Warning")]
-    [InlineData("dc1", "Failed Left", "Disconnected", "Failed")]
-    [InlineData("dc1", "Left", "Left", "Warning")]
-    [InlineData("dc2", "Left", "Left", "Failed")]
-    [InlineData("dc1", "", "NotJoined", "Warning")]
-    [InlineData("dc2", "", "NotJoined", "Failed")]
+    [InlineData("dc1", "Alive Left", "Connected", CheckResult.Passed)]
+    [InlineData("dc1", "Alive Failed", "Degraded", CheckResult.Warning)]
+    [InlineData("dc1", "Alive Leaving", "Connected", CheckResult.Passed)]
+    [InlineData("dc1", "Alive None", "Degraded", CheckResult.Warning)]
+    [InlineData("dc1", "Failed Left", "Disconnected", CheckResult.Failed)]
+    [InlineData("dc1", "Left", "Left", CheckResult.Warning)]
+    [InlineData("dc2", "Left", "Left", CheckResult.Failed)]
+    [InlineData("dc1", "", "NotJoined", CheckResult.Warning)]
+    [InlineData("dc2", "", "NotJoined", CheckResult.Failed)]
     public void Servers_of_the_other_datacenter_decide_the_Wan_check(
         string primary,
         string servers,
         string status,
-        string result
+        CheckResult result
     )
     {
         IEnumerable<ObservedMember> others = servers

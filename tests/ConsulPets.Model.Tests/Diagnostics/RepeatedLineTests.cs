@@ -66,7 +66,7 @@ public class RepeatedLineTests
         "[ERROR] agent.http: Request error: method=POST url=/v1/acl/login from=10.0.0.1:4# error=Unauthorized",
         CheckResult.Warning
     )]
-    public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, string result)
+    public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, CheckResult result)
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()

@@ -30,7 +30,7 @@ public class ServingCheckTests
     public void Blocked_endpoints_are_a_warning_if_servers_differ_or_answer_nothing(
         bool isEverywhere,
         bool blocksAll,
-        string result
+        CheckResult result
     )
     {
         var blocked = new ObservedReads(ReadResult.Answered) { BlockedEndpoints = ["/v1/kv"], BlocksAll = blocksAll };
@@ -49,7 +49,7 @@ public class ServingCheckTests
     [InlineData(nameof(ReadResult.Throttled), CheckResult.Failed)]
     [InlineData(nameof(ReadResult.Failed), CheckResult.Failed)]
     [InlineData(nameof(ReadResult.NoResponse), CheckResult.Warning)]
-    public void Error_from_Consul_fails_the_check(string reads, string result) =>
+    public void Error_from_Consul_fails_the_check(string reads, CheckResult result) =>
         Assert.Equal(
             result,
             Check(
@@ -87,7 +87,7 @@ public class ServingCheckTests
     [Theory]
     [InlineData(true, CheckResult.Failed)]
     [InlineData(false, CheckResult.Passed)]
-    public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result)
+    public void Service_with_a_selector_must_select_a_server(bool hasSelector, CheckResult result)
     {
         Dictionary<string, string> selector = hasSelector ? new() { ["app"] = "other" } : [];
         ListedService client = Client with { Servers = [], Selector = selector };
@@ -126,7 +126,7 @@ public class ServingCheckTests
     [Theory]
     [InlineData(18, CheckResult.Warning)]
     [InlineData(6, CheckResult.Passed)]
-    public void Server_that_is_throttled_most_of_the_time_is_a_warning(int throttled, string result) =>
+    public void Server_that_is_throttled_most_of_the_time_is_a_warning(int throttled, CheckResult result) =>
         Assert.Equal(
             result,
             Input(Fine with { Throttling = [new("consul-1", 20, throttled)] })
@@ -151,7 +151,7 @@ public class ServingCheckTests
     [InlineData(20, 0, CheckResult.Passed)]
     [InlineData(500, 0, CheckResult.Warning)]
     [InlineData(0, 20, CheckResult.Warning)]
-    public void Rate_limit_that_refuses_many_requests_is_a_warning(int reads, int writes, string result) =>
+    public void Rate_limit_that_refuses_many_requests_is_a_warning(int reads, int writes, CheckResult result) =>
         Assert.Equal(
             result,
             Input(Fine)
@@ -236,9 +236,9 @@ public class ServingCheckTests
     }
 
     [Theory]
-    [InlineData("consul-1", "Warning")]
-    [InlineData("consul-7", "Failed")]
-    public void Client_Service_must_select_all_ready_servers(string server, string result)
+    [InlineData("consul-1", CheckResult.Warning)]
+    [InlineData("consul-7", CheckResult.Failed)]
+    public void Client_Service_must_select_all_ready_servers(string server, CheckResult result)
     {
         ObservedServing serving = Fine with { Services = new([Headless, Client with { Servers = [server] }]) };
 
@@ -313,7 +313,7 @@ public class ServingCheckTests
     [Theory]
     [InlineData("consul-0", CheckResult.Warning)]
     [InlineData("consul-1", CheckResult.Failed)]
-    public void Selected_server_that_answers_reads_slowly_is_not_down(string server, string result)
+    public void Selected_server_that_answers_reads_slowly_is_not_down(string server, CheckResult result)
     {
         var labels = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = server };
         var selector = new TemporarySelector(Client.Name, labels);

@@ -7,15 +7,15 @@ public class SourceCheckTests
     private const string Check = "Source";
 
     [Theory]
-    [InlineData(null, false, false, "Passed", null)]
-    [InlineData("server.replicas=5", false, false, "Warning", null)]
-    [InlineData("server.replicas=5", true, true, "Warning", null)]
-    [InlineData(null, true, true, "Warning", "Update-ConsulPetSet consul")]
+    [InlineData(null, false, false, CheckResult.Passed, null)]
+    [InlineData("server.replicas=5", false, false, CheckResult.Warning, null)]
+    [InlineData("server.replicas=5", true, true, CheckResult.Warning, null)]
+    [InlineData(null, true, true, CheckResult.Warning, "Update-ConsulPetSet consul")]
     public void Source_never_fails_a_healthy_set(
         string? value,
         bool isRead,
         bool holdsFields,
-        string result,
+        CheckResult result,
         string? fix
     )
     {

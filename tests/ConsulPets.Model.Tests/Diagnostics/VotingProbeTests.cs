@@ -25,11 +25,11 @@ public class VotingProbeTests
     }
 
     [Theory]
-    [InlineData(true, "Passed")]
-    [InlineData(false, "Warning")]
+    [InlineData(true, CheckResult.Passed)]
+    [InlineData(false, CheckResult.Warning)]
     public void Preference_for_zones_causes_no_warning_for_new_sets_in_a_cluster_without_zones(
         bool isOurs,
-        string result
+        CheckResult result
     )
     {
         CheckInput input = CheckInput

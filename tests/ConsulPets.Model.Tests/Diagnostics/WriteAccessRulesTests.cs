@@ -6,12 +6,16 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class WriteAccessRulesTests
 {
     [Theory]
-    [InlineData(WriteResult.Works, true, "Passed")]
-    [InlineData(WriteResult.Works, false, "Skipped")]
-    [InlineData(WriteResult.Unknown, false, "Skipped")]
-    [InlineData(WriteResult.Refused, false, "Failed")]
-    [InlineData(WriteResult.NoResponse, false, "Failed")]
-    internal void Deep_check_passes_only_with_a_committed_write(WriteResult result, bool isCommitted, string expected)
+    [InlineData(WriteResult.Works, true, CheckResult.Passed)]
+    [InlineData(WriteResult.Works, false, CheckResult.Skipped)]
+    [InlineData(WriteResult.Unknown, false, CheckResult.Skipped)]
+    [InlineData(WriteResult.Refused, false, CheckResult.Failed)]
+    [InlineData(WriteResult.NoResponse, false, CheckResult.Failed)]
+    internal void Deep_check_passes_only_with_a_committed_write(
+        WriteResult result,
+        bool isCommitted,
+        CheckResult expected
+    )
     {
         var write = new ProbedWrite("/v1/kv", result) { IsCommitted = isCommitted };
         var probes = new Dictionary<string, WriteProbeResult> { ["consul-0"] = new([write]) };

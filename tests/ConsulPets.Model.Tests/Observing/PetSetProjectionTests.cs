@@ -193,6 +193,7 @@ public class PetSetProjectionTests
         });
 
     // ConvertTo-Json writes enums as numbers. After Receive-Job, enums and DateTimeOffset have lost their type.
+    // An enum that ranks by severity prevents both with an attribute and type data, which SeverityTests checks.
     [Fact]
     public void Output_properties_have_types_that_serialization_keeps()
     {
@@ -201,10 +202,11 @@ public class PetSetProjectionTests
             .Where(static type => type.Name.StartsWith("Consul", StringComparison.Ordinal) || type == typeof(StalePet))
             .Where(static type => !typeof(Exception).IsAssignableFrom(type))
             .SelectMany(static type => type.GetProperties());
-        Assert.DoesNotContain(properties, static property =>
+        Type[] severities = [typeof(CheckResult), typeof(ConsulLogLevel), typeof(ConsulServiceStatus)];
+        Assert.DoesNotContain(properties, property =>
         {
             Type type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
-            return type.IsEnum || type == typeof(DateTimeOffset);
+            return (type.IsEnum && !severities.Contains(type)) || type == typeof(DateTimeOffset);
         });
     }
 }

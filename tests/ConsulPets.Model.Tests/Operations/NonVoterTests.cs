@@ -42,7 +42,7 @@ public class NonVoterTests
         Assert.Empty(StaleRules.Find(set));
         CheckInput checks = CheckInput.Of(set).MinQuorum(2).Bootstrap([kind == "standby" ? 4 : 3], null);
         Assert.All(["Voters", "Quorum", "Size", "MinQuorum", "BootstrapExpect"], name =>
-            Assert.Equal("Passed", checks[name].Result)
+            Assert.Equal(CheckResult.Passed, checks[name].Result)
         );
         Assert.Equal("replace consul-3", Text(Next(set, 4, kind: OperationKind.Undo)));
         Assert.Equal(
@@ -110,7 +110,7 @@ public class NonVoterTests
     [Fact]
     public void Budget_is_compared_with_the_voters() =>
         Assert.Equal(
-            "Warning",
+            CheckResult.Warning,
             CheckInput
                 .Of(Set("standby", size: 5))
                 .Budgets(CheckInput.Budget("consul", maxUnavailable: "2"))["Budget"]
@@ -121,7 +121,7 @@ public class NonVoterTests
     {
         Assert.Equal(PetSetStatus.Degraded, set.ToPetSet().Status);
         Assert.False(WaitRules.Evaluate(WaitCondition.Stable, set).IsMet);
-        Assert.Equal("Failed", CheckInput.Of(set)["Voters"].Result);
+        Assert.Equal(CheckResult.Failed, CheckInput.Of(set)["Voters"].Result);
         Assert.Equal(PreconditionKind.Voters, Next(set, 4).Precondition);
     }
 }

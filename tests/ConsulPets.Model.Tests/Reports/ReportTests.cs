@@ -76,7 +76,7 @@ public sealed class ReportTests
     [Fact]
     public void JUnit_file_follows_the_schema()
     {
-        string[] results =
+        CheckResult[] results =
         [
             CheckResult.Failed,
             CheckResult.Unknown,
@@ -104,7 +104,7 @@ public sealed class ReportTests
     private static Report Of(params ReportedSet[] sets) =>
         new(sets, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(1.5), false);
 
-    private static ConsulPetSetCheck Check(string result) =>
+    private static ConsulPetSetCheck Check(CheckResult result) =>
         new()
         {
             PetSet = "consul",

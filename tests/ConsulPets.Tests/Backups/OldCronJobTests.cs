@@ -174,7 +174,7 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
             Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Output
         );
         return (
-            (string)check.Properties["Result"].Value,
+            $"{check.Properties["Result"].Value}",
             (string)check.Properties["Detail"].Value,
             (string?)check.Properties["Fix"].Value
         );

@@ -19,12 +19,12 @@ public sealed class UnfinishedRotationTests : IAsyncLifetime
     [InlineData("consul-ca", "previous.crt", "CA", "Update-ConsulCA")]
     public void Check_names_the_command_that_completes_it(string secret, string entry, string check, string command)
     {
-        Assert.Equal("Passed", (string)Check(check).Result);
+        Assert.Equal("Passed", $"{Check(check).Result}");
 
         Add(secret, entry);
 
         Assert.StartsWith($"{command} consul", (string)Check(check).Fix, StringComparison.Ordinal);
-        Assert.Equal("Warning", (string)Check(check).Result);
+        Assert.Equal("Warning", $"{Check(check).Result}");
     }
 
     [Fact]
@@ -47,22 +47,22 @@ public sealed class UnfinishedRotationTests : IAsyncLifetime
         Add("consul-ca", "previous.crt");
         Add("consul-ca", "next.crt");
 
-        Assert.Equal("Passed", (string)Check("CA").Result);
+        Assert.Equal("Passed", $"{Check("CA").Result}");
     }
 
     [Fact]
     public void Keyring_that_an_older_version_did_not_update_is_reported_if_there_are_client_agents()
     {
         Add("consul-server-secrets", "gossip-keyring");
-        Assert.Equal("Passed", (string)Check("GossipKey").Result);
+        Assert.Equal("Passed", $"{Check("GossipKey").Result}");
 
         set.Set.Consul.Members.Add(
             new FakeMember("agent-1", "10.244.9.1", FakePetSet.IdOf("91"), Status: 3) { Role = "node" }
         );
-        Assert.Equal("Warning", (string)Check("GossipKey").Result);
+        Assert.Equal("Warning", $"{Check("GossipKey").Result}");
 
         set.Shell.Ok("Update-ConsulGossipKey consul @kube");
-        Assert.Equal("Passed", (string)Check("GossipKey").Result);
+        Assert.Equal("Passed", $"{Check("GossipKey").Result}");
     }
 
     private void Add(string secret, string entry) =>

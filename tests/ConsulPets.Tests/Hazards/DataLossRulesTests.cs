@@ -87,7 +87,7 @@ public sealed class DataLossRulesTests : IAsyncLifetime
     {
         set.MarkClaims();
         dynamic check = set.Shell.Ok(Check)[0];
-        Assert.Equal("Failed", (string)check.Result);
+        Assert.Equal("Failed", $"{check.Result}");
         Assert.StartsWith("Reset-ConsulPet ", (string)check.Fix, StringComparison.Ordinal);
     }
 
@@ -96,7 +96,7 @@ public sealed class DataLossRulesTests : IAsyncLifetime
     {
         set.Suspend();
         set.DeleteClaims();
-        Assert.Equal("Failed", (string)set.Shell.Ok(Check)[0].Result);
+        Assert.Equal("Failed", $"{set.Shell.Ok(Check)[0].Result}");
     }
 
     [Fact]

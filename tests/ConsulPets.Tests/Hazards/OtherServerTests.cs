@@ -89,7 +89,7 @@ public sealed class OtherServerTests : IAsyncLifetime
     {
         const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Wan";
         set.AddDatacenter(primary: "dc1");
-        Assert.Equal("Passed", (string)set.Shell.Ok(Check)[0].Result);
+        Assert.Equal("Passed", $"{set.Shell.Ok(Check)[0].Result}");
         set.Server.On("GET", ".*/v1/status/leader", call =>
             call.Parameter("dc") is null
                 ? set.Set.Consul.AnswerAsync("consul-0", "status/leader", call)
@@ -98,7 +98,7 @@ public sealed class OtherServerTests : IAsyncLifetime
 
         dynamic check = set.Shell.Ok(Check)[0];
 
-        Assert.Equal("Failed", (string)check.Result);
+        Assert.Equal("Failed", $"{check.Result}");
         Assert.Matches("west.*unknown authority", (string)check.Detail);
     }
 

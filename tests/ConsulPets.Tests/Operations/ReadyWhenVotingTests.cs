@@ -13,7 +13,7 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
 
         dynamic check = Shell.Ok(Budget)[0];
 
-        Assert.Equal(("Passed", null), ((string)check.Result, (string?)check.Fix));
+        Assert.Equal(("Passed", null), ($"{check.Result}", (string?)check.Fix));
         string[] parts = ((string)check.Detail).Split("run: ");
         Assert.Contains("Before each drain", parts[0], StringComparison.Ordinal);
         Assert.Contains(

@@ -119,11 +119,11 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Protection";
         Set.PutSecret("consul-token", "token", "secret");
         Annotate("token-secret", "consul-token");
-        Assert.Equal("Skipped", Shell.Ok(Check)[0].Result);
+        Assert.Equal("Skipped", $"{Shell.Ok(Check)[0].Result}");
 
         AddRevision(OldImage, Settings.Replace("true", "false", StringComparison.Ordinal), AllServers);
         dynamic check = Shell.Ok(Check)[0];
-        Assert.Equal("Warning", check.Result);
+        Assert.Equal("Warning", $"{check.Result}");
         Assert.Contains("- setting acl.enabled false -> true", Shell.Show((string)check.Fix), StringComparison.Ordinal);
     }
 

@@ -152,7 +152,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
             PetSet = string.Empty,
             Pet = string.Empty,
             Container = string.Empty,
-            Severity = NoLevel,
+            Level = NoLevel,
         };
         foreach ((DateTimeOffset time, string line) in log)
         {
@@ -160,7 +160,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
             string message = entry.Message.Replace("\\t", " ", StringComparison.Ordinal);
             string[] words = message.Split([' ', '\t', '\n', '|'], StringSplitOptions.RemoveEmptyEntries);
             string text = string.Join(' ', words);
-            if (entry.Severity == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } previousLine])
+            if (entry.Level == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } previousLine])
             {
                 if (previousLine.Text.Length <= MaxJoinedLength)
                 {
@@ -169,7 +169,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
             }
             else if (text.Length > 0)
             {
-                ConsulLogLevel level = entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity;
+                ConsulLogLevel level = entry.Level == NoLevel ? ConsulLogLevel.Info : entry.Level;
                 lines.Add(new LogLine(level, text, time) { Component = entry.Component ?? string.Empty });
             }
         }

@@ -94,7 +94,7 @@ internal static class BackupChecks
         var fix = new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow");
         if (backups.Report?.Problem is { } problem)
         {
-            string result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
+            CheckResult result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
             return new CheckVerdict(
                 result,
                 $"The last backup failed. {Phrases.EndWithPeriod(problem)} {newestBackup}",

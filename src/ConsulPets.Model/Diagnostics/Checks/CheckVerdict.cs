@@ -1,7 +1,7 @@
 namespace ConsulPets.Diagnostics;
 
 /// <param name="Target">The names of the affected objects. Empty if the whole pet set is affected.</param>
-internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fix, IReadOnlyList<string> Target)
+internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestion? Fix, IReadOnlyList<string> Target)
 {
     /// <summary>The length to which a finding shortens its quotations.</summary>
     public const int MaxWords = 60;

@@ -2,27 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ConsulPets;
 
-/// <summary>The values of <see cref="ConsulPetSetCheck.Result"/>.</summary>
-public static class CheckResult
-{
-    /// <summary>No problem was found.</summary>
-    public const string Passed = nameof(Passed);
-
-    /// <summary>The pet set works, but the next failure, drain, or rollout can cause a problem.</summary>
-    public const string Warning = nameof(Warning);
-
-    /// <summary>Something does not work.</summary>
-    public const string Failed = nameof(Failed);
-
-    /// <summary>The check lacks data, for example because no server responds.</summary>
-    public const string Unknown = nameof(Unknown);
-
-    /// <summary>
-    /// The check does not apply, for example because the servers do not use TLS, or a permission is missing.
-    /// </summary>
-    public const string Skipped = nameof(Skipped);
-}
-
 /// <summary>The result of one check of a pet set, and the command that fixes the problem.</summary>
 public sealed record ConsulPetSetCheck : ClusterObject
 {
@@ -35,7 +14,7 @@ public sealed record ConsulPetSetCheck : ClusterObject
     public required string Name { get; init; }
 
     /// <summary>Passed, Warning, Failed, Unknown, or Skipped.</summary>
-    public required string Result { get; init; }
+    public required CheckResult Result { get; init; }
 
     /// <summary>The name of the cause, for example VolumeFull. Null unless this result explains the others.</summary>
     public string? Cause { get; init; }

@@ -196,7 +196,7 @@ internal static class PetSetChecks
             return -1;
         }
 
-        string[] resultOrder =
+        CheckResult[] resultOrder =
         [
             CheckResult.Failed,
             CheckResult.Unknown,

@@ -58,7 +58,7 @@ internal static class VolumeChecks
         if (podBoundData.Pods.Count > 0)
         {
             (string remedy, Suggestion? fix) = podBoundData.SuggestRemedy(observation.Workload);
-            string result =
+            CheckResult result =
                 podBoundData.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
             return new CheckVerdict(result, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
         }

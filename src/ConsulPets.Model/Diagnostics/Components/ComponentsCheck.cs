@@ -31,7 +31,7 @@ internal static class ComponentsCheck
     public static CheckVerdict Evaluate(ObservedComponents components, DateTimeOffset now, bool isDeep)
     {
         var faults = new ComponentFaults(components, now);
-        string outageResult = isDeep ? CheckResult.Failed : CheckResult.Warning;
+        CheckResult outageResult = isDeep ? CheckResult.Failed : CheckResult.Warning;
         string? injectionFault = DescribeFailedInjection(components, isDeep);
         bool isInjectionDown = injectionFault is not null && !IsInjectorStarting(components, now);
         if (isInjectionDown && !faults.Lasting.Any(IsNeededForInjection))
@@ -49,7 +49,7 @@ internal static class ComponentsCheck
             string otherNames = NameOthers([
                 .. others.Where(other => !first.IsJob || faults.FindBlockingJob(other) is null),
             ]);
-            string result = isOutage ? outageResult : CheckResult.Warning;
+            CheckResult result = isOutage ? outageResult : CheckResult.Warning;
             return faults.Describe(first, new CheckVerdict(result, otherNames, null, GetNames(faults.Lasting)));
         }
 
@@ -106,7 +106,7 @@ internal static class ComponentsCheck
             .. notes,
             failure is null ? null : $"Not checked: {unreadPart}. {Phrases.EndWithPeriod(failure.Message)}",
         ];
-        string result = failure is null && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
+        CheckResult result = failure is null && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
         var verdict = new CheckVerdict(result, string.Join(' ', sentences.OfType<string>()), null, [])
         {
             IsNotable = notes.Any(static note => note is not null),

@@ -203,7 +203,8 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
                 if (ports is [var firstPort, ..] && listeningPorts.Length > 0 && !hasWorkingPort)
                 {
                     // Any other Service can be unused, so its fault is only a warning.
-                    string result = service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
+                    CheckResult result =
+                        service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
                     string problem = Invariant(
                         $"Port {firstPort.Number} of the Service '{service.Name}' leads to {firstPort.DescribeTarget()}"
                     );

@@ -84,7 +84,7 @@ internal static class ServingCheck
             subject.Surroundings.Serving.Throttling,
             subject.Surroundings.Limits
         );
-        string result = Causes.HasSymptoms(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
+        CheckResult result = Causes.HasSymptoms(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
         return cause is null ? null : CheckVerdict.FromCause(cause) with { Result = result };
     }
 

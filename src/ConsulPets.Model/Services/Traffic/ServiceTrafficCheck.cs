@@ -5,7 +5,7 @@ namespace ConsulPets.Services;
 /// <summary>Answers whether a Pod resolves the name of a service, and reaches its instances.</summary>
 internal static class ServiceTrafficCheck
 {
-    private static readonly string[] ResultOrder =
+    private static readonly CheckResult[] ResultOrder =
     [
         CheckResult.Failed,
         CheckResult.Unknown,

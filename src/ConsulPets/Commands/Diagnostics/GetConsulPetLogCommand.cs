@@ -125,7 +125,7 @@ public sealed class GetConsulPetLogCommand : ClusterCmdlet
     }
 
     private static bool IsVerboseLevelMissing(ConsulLogLevel level, List<ConsulPetLogEntry> entries) =>
-        level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > level);
+        level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Level > level);
 
     private static bool IsExpectedServer(string name, ObservedWorkload set) =>
         Kubernetes.PodNaming.ParseOrdinal(name, set.Name) is { } ordinal && set.IncludesOrdinal(ordinal);

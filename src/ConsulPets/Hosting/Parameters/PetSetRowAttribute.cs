@@ -65,7 +65,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ?? new ConsulPetSetCheck
             {
                 Name = row.ReadCell("Name")!,
-                Result = row.ReadCell("Result")!,
+                Result = Enum.Parse<CheckResult>(row.ReadCell("Result")!),
                 Detail = row.ReadCell("Detail") ?? string.Empty,
                 ReportDetail = row.ReadCell("ReportDetail"),
                 Cause = row.ReadCell("Cause"),

@@ -18,13 +18,7 @@ internal sealed class TableRow(PSObject row)
     {
         get
         {
-            bool hasResult =
-                ReadCell("Result")
-                is CheckResult.Passed
-                    or CheckResult.Warning
-                    or CheckResult.Failed
-                    or CheckResult.Unknown
-                    or CheckResult.Skipped;
+            bool hasResult = Enum.GetNames<CheckResult>().Contains(ReadCell("Result"));
 
             // Reports use the name of a check without escaping it.
             bool hasName =
