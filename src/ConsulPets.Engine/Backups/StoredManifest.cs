@@ -6,8 +6,8 @@ namespace ConsulPets.Engine.Backups;
 
 /// <summary>
 /// The manifest of a set without its Secrets, which each run uploads beside its backup. It is in a ConfigMap, because
-/// the Pods of the runs have no access to the API server. A secret that the set has in plain text stays in the
-/// manifest, because the rebuilt set needs it.
+/// the Pods of the runs have no access to the API server. A set that has a secret in plain text gets a manifest only
+/// if the upload is encrypted.
 /// </summary>
 internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -28,9 +28,17 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         try
         {
             PetSetExport export = await ExportAsync(cancellationToken);
-            if (export.DescribePlaintextSecret() is { } problem)
+            if (export.DescribePlaintextSecret() is { } problem && !IsEncrypted(cronJob))
             {
-                cluster.OnInformation?.Invoke($"{problem} The manifest that is uploaded with each backup has it too.");
+                // The stored manifest can be from a time with an encrypted destination.
+                await cluster.Api.DeleteAsync(
+                    KubernetesResource.ConfigMaps,
+                    workload.Namespace,
+                    name,
+                    uid: null,
+                    cancellationToken
+                );
+                return $"{problem} Move it to a Secret, or encrypt the uploads.";
             }
 
             JsonObject configMap = BackupManifest.BuildObject(
@@ -85,7 +93,21 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             return;
         }
 
-        string text = Render(await ExportAsync(cancellationToken));
+        PetSetExport export = await ExportAsync(cancellationToken);
+        if (export.DescribePlaintextSecret() is not null)
+        {
+            (_, JsonElement cronJob) = await new BackupReader(cluster.Api).GetCronJobAsync(
+                workload.Namespace,
+                workload.Name,
+                cancellationToken
+            );
+            if (!IsEncrypted(cronJob))
+            {
+                return;
+            }
+        }
+
+        string text = Render(export);
         if (text != configMap.Value.Text("data", FileName))
         {
             var patch = new JsonObject { ["data"] = new JsonObject { [FileName] = text } };
@@ -170,6 +192,9 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
 
         return export;
     }
+
+    private static bool IsEncrypted(JsonElement cronJob) =>
+        DestinationPod.FindDestination(cronJob) is { IsEncrypted: true };
 
     private static string Render(PetSetExport export) =>
         ExportedFile.CreateFiles([export], ManifestLayout.File)[0].Text;

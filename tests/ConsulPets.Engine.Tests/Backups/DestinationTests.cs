@@ -74,7 +74,7 @@ public class DestinationTests : FakeClusterTest
     [Theory]
     [InlineData("-encrypt=s3cret")]
     [InlineData("-x=http://bob:s3cret@host/")]
-    public async Task Manifest_for_a_rebuild_keeps_a_secret_that_the_set_has_in_plain_text(string argument)
+    public async Task Encrypted_manifest_keeps_a_secret_that_the_set_has_in_plain_text(string argument)
     {
         Lab.Set.Change(set =>
             set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-server", argument)
@@ -84,6 +84,26 @@ public class DestinationTests : FakeClusterTest
 
         JsonObject? map = Lab.Set.Cluster.Find("default", "configmaps", StoredManifest.GetName("consul"));
         Assert.Contains(argument, $"{map?["data"]!["manifest.yaml"]}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Secret_in_plain_text_reaches_no_unencrypted_upload()
+    {
+        Lab.Set.Cluster.Change("default", "secrets", "backups", static secret =>
+            secret["data"]!["RCLONE_CONFIG_S3_TYPE"] = "czM="
+        );
+        await EnableAsync(new("s3:consul", "backups"));
+        Lab.Set.Change(static set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-encrypt=s3cret")
+        );
+
+        await new StoredManifest(Lab.Cluster, await Lab.WorkloadAsync()).RefreshAsync(Token);
+        Assert.DoesNotContain("s3cret", $"{FindManifest()!}", StringComparison.Ordinal);
+
+        await EnableAsync(new("s3:consul", "backups"));
+        Assert.Null(FindManifest());
+
+        JsonObject? FindManifest() => Lab.Set.Cluster.Find("default", "configmaps", StoredManifest.GetName("consul"));
     }
 
     [Fact]
