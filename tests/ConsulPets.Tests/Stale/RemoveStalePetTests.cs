@@ -63,6 +63,7 @@ public sealed class RemoveStalePetTests : FakeShellTest
     [InlineData("Remove-StalePet consul-7")]
     [InlineData("Remove-StalePet consul -Kind Volume")]
     [InlineData("Get-ConsulPet @kube | Remove-StalePet")]
+    [InlineData("[pscustomobject]@{ Name = 'consul'; kind = 'Service' } | Remove-StalePet")]
     [InlineData("Get-ConsulMember -Status Leaving @kube | Remove-StalePet")]
     [InlineData("Find-StalePet @kube | Remove-StalePet -Kind Volume")]
     [InlineData("Find-StalePet @kube | Remove-StalePet -PetSet consul")]

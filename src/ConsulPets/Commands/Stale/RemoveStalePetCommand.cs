@@ -112,7 +112,7 @@ public sealed partial class RemoveStalePetCommand : ClusterCmdlet
         }
     }
 
-    // A row from Get-ConsulPetSet has the kind of its workload.
+    // A row from Get-ConsulPetSet has the kind of its workload. SearchSetAsync refuses any other kind.
     private protected override bool IsIgnoredColumn(string column) =>
         !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.IsIgnoredColumn(column);
 
@@ -144,6 +144,16 @@ public sealed partial class RemoveStalePetCommand : ClusterCmdlet
                 "The command cannot use the object from the pipeline.",
                 "Pipe a pet set. Or pipe results of Find-StalePet or Get-ConsulMember, and omit -PetSet and -Kind.",
                 MyInvocation.MyCommand.Name
+            );
+        }
+
+        string? rowKind = PetSet?.Columns?.GetValueOrDefault(nameof(Kind));
+        if (!string.IsNullOrWhiteSpace(rowKind) && !Enum.TryParse<PetSetKind>(rowKind, ignoreCase: true, out _))
+        {
+            throw ErrorRecords.InvalidArgument(
+                $"The column 'Kind' does not select what the command removes, so it would not remove only '{rowKind}'.",
+                "Remove the column, or run the command in ForEach-Object and pass its value to -Kind.",
+                PetSet
             );
         }
 
