@@ -162,8 +162,12 @@ internal static partial class SecretPatterns
     )]
     private static partial Regex HarmlessValuePattern();
 
-    // A variable or a command of a shell, a placeholder of Go, Envoy, or Datadog, or a path.
-    [GeneratedRegex(@"\A(Bearer |Basic )?([$`]|\{\{|%.+%\z|ENC\[|\.\.?/|/[a-z]{3,}(/|\z))", Options)]
+    // A variable or a command of a shell, a placeholder of Go, Envoy, or Datadog, a path in Vault, or the path of a
+    // file. Base64 can start like a path.
+    [GeneratedRegex(
+        @"\A(Bearer |Basic )?([$`]|\{\{|%.+%\z|ENC\[|<\w+>\z|vault:|\.\.?/|/[a-z]{3,}(/(?!.*=\z)|\z))",
+        Options
+    )]
     private static partial Regex ReferencePattern();
 
     // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.

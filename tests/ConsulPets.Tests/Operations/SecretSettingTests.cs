@@ -64,6 +64,8 @@ public sealed class SecretSettingTests : RevisionsTest
     [InlineData("-Annotation @{ 'vault.hashicorp.com/agent-inject-secret-token' = 'secret/data/consul' }")]
     [InlineData("""-Annotation @{ template = 'token = "{{ .Data.token }}"' }""")]
     [InlineData("""-Annotation @{ checks = '{"acl_token":"%%env_TOKEN%%","password":"ENC[consul]"}' }""")]
+    [InlineData("""-Annotation @{ checks = '{"name":"Authorization","value":"Bearer <TOKEN>"}' }""")]
+    [InlineData("-Annotation @{ inject = 'token=vault:secret/data/consul#token' }")]
     public void Value_that_only_resembles_a_secret_is_accepted(string parameter)
     {
         Shell.Ok($"{Update} {parameter} @kube -WhatIf");
@@ -81,6 +83,13 @@ public sealed class SecretSettingTests : RevisionsTest
         AddRevision(OldImage, Watch, AllServers);
         Shell.Ok($"{command} @kube -WhatIf");
     }
+
+    [Fact]
+    public void Gossip_key_that_starts_like_a_path_is_refused() =>
+        Refused(
+            $"{Update} -ServerConfig @{{ encrypt = '/abc/4KKb3Z0Q0o6tPzXw1fJ2m8nV5cR7yU9iL0aSdE=' }}",
+            "ServerConfigSecret"
+        );
 
     [Fact]
     public void Stored_secret_does_not_allow_another_one()
