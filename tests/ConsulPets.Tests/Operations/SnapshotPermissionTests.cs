@@ -21,31 +21,25 @@ public sealed class SnapshotPermissionTests : RevisionsTest
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Update_warns_and_starts_without_a_snapshot(string command, int status, string token)
-    {
-        Server.On("GET", ".*/v1/acl/token/.*", status, token);
-        Assert.Matches(
-            "^No snapshot is saved .*acl:write",
-            Assert.Single(Shell.Ok($"{command} @kube -WhatIf").Warnings)
-        );
-        Assert.DoesNotContain("save a snapshot of", Shell.Show($"{command} @kube -WhatIf"), StringComparison.Ordinal);
-        Assert.Empty(Shell.Ok($"{command} @kube -SkipSnapshot -WhatIf").Warnings);
-
-        // No controller completes the rollout here.
-        ShellResult result = Shell.Run($"{command} @kube -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false");
-        Assert.Single(result.Warnings, static warning => warning.StartsWith("No snapshot", StringComparison.Ordinal));
-        Assert.Equal(New, (string?)Set.Workload["spec"]!["template"]!["spec"]!["containers"]![0]!["image"]);
-    }
-
-    [Theory]
-    [MemberData(nameof(Cases))]
-    public void Update_with_a_snapshot_path_is_refused(string command, int status, string token)
+    public void Update_is_refused(string command, int status, string token)
     {
         Server.On("GET", ".*/v1/acl/token/.*", status, token);
         Assert.Matches(
             "acl:write.*-SkipSnapshot",
-            Refused($"{command} -SnapshotPath . -Force", "ConsulPermissionDenied").ErrorDetails.RecommendedAction
+            Refused($"{command} -Force", "ConsulPermissionDenied").ErrorDetails.RecommendedAction
         );
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void Update_starts_with_SkipSnapshot(string command, int status, string token)
+    {
+        Server.On("GET", ".*/v1/acl/token/.*", status, token);
+
+        // No controller completes the rollout here.
+        Shell.Run($"{command} @kube -SkipSnapshot -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false");
+
+        Assert.Equal(New, (string?)Set.Workload["spec"]!["template"]!["spec"]!["containers"]![0]!["image"]);
     }
 
     [Fact]

@@ -11,6 +11,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(30);
 
     private (VersionChange Change, string Path, long Time)? lastSave;
+    private bool? isAllowed;
 
     /// <summary>Receives the path of the file.</summary>
     public Action<string>? OnSaved { get; init; }
@@ -42,9 +43,6 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     /// <summary>What the plan says about the location of the file.</summary>
     public string? PlanNote { get; init; }
 
-    /// <summary>Whether the token may save a snapshot. Null before <see cref="CheckAsync"/>.</summary>
-    public bool? IsAllowed { get; private set; }
-
     // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
     public string Destination { get; } =
         requestedPath
@@ -59,9 +57,9 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
             )
         );
 
-    /// <summary>Checks the token once, so that the plan holds. Returns a warning, or null.</summary>
+    /// <summary>Checks the token once, so that the plan holds.</summary>
     /// <exception cref="ConsulPetsException">ConsulPermissionDenied, SnapshotExists.</exception>
-    public async Task<string?> CheckAsync(VersionChange change, CancellationToken cancellationToken)
+    public async Task CheckAsync(VersionChange change, CancellationToken cancellationToken)
     {
         if (File.Exists(Destination) && !await IsSnapshotOfSetAsync(change, Destination, cancellationToken))
         {
@@ -74,25 +72,18 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
             );
         }
 
-        IsAllowed ??= await cluster
+        isAllowed ??= await cluster
             .Agent(change.Workload, change.Servers[^1].Pod)
             .CanSaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
-        if (IsAllowed is true)
-        {
-            if (PlanNote is not null)
-            {
-                cluster.OnPlanNote?.Invoke(PlanNote);
-            }
-
-            return null;
-        }
-
-        if (IsRequested)
+        if (isAllowed is false)
         {
             throw UpgradeRules.CreateNoSnapshotRefusal(change).ToException(change.Workload.FullName);
         }
 
-        return UpgradeRules.NoSnapshotWarning;
+        if (PlanNote is not null)
+        {
+            cluster.OnPlanNote?.Invoke(PlanNote);
+        }
     }
 
     public FirstStep CreateStep(ObservedWorkload set) =>

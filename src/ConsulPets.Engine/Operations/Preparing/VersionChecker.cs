@@ -122,11 +122,15 @@ internal sealed class VersionChecker(
         CancellationToken cancellationToken
     )
     {
-        string? snapshotWarning = saver is null ? null : await saver.CheckAsync(change, cancellationToken);
+        if (saver is not null)
+        {
+            await saver.CheckAsync(change, cancellationToken);
+        }
+
         ObservedWan? wan = await new DependentReader(cluster).ReadWanAsync(set, cancellationToken);
         return new RolloutFinding
         {
-            Warnings = [.. UpgradeRules.GetWarnings(change).Append(snapshotWarning).OfType<string>()],
+            Warnings = [.. UpgradeRules.GetWarnings(change)],
             Notes =
             [
                 .. UpgradeRules
@@ -134,7 +138,7 @@ internal sealed class VersionChecker(
                     .Append(UpgradeRules.CheckDatacenterOrder(change, wan))
                     .OfType<string>(),
             ],
-            Steps = saver is { IsAllowed: true } ? [saver.CreateStep(workload)] : [],
+            Steps = saver is null ? [] : [saver.CreateStep(workload)],
         };
     }
 

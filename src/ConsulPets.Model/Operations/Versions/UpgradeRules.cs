@@ -121,15 +121,7 @@ internal static class UpgradeRules
                 + "specify -SnapshotPath."
             : null;
 
-    /// <summary>
-    /// The warning for a token that may not save a snapshot. The update continues, as it did before the module saved
-    /// snapshots.
-    /// </summary>
-    public static string NoSnapshotWarning =>
-        "No snapshot is saved before the update, so you might not be able to return to the current version. "
-        + "To save a snapshot, specify a token with acl:write.";
-
-    /// <summary>Returns the refusal for the same token if the user asked for a snapshot.</summary>
+    /// <summary>Returns the refusal for a token that may not save a snapshot.</summary>
     public static PlanRefusal CreateNoSnapshotRefusal(VersionChange change) =>
         new(
             ErrorId.ConsulPermissionDenied,
