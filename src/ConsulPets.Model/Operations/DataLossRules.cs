@@ -4,7 +4,8 @@ namespace ConsulPets.Operations;
 
 /// <summary>
 /// Keeps an operation from deleting the last copy of the data. It checks each step that deletes Pods, so it also
-/// notices a claim that is marked for deletion after the prompt. -Force does not skip it.
+/// notices a claim that is marked for deletion after the prompt. -Force skips it only for a single server that was
+/// created without a volume.
 /// </summary>
 internal static class DataLossRules
 {
@@ -44,7 +45,8 @@ internal static class DataLossRules
         }
 
         bool isOnlyServerWithoutVolume = view.IsOnlyServer && view.Pods is [{ KeepsData: false }];
-        if (!isOnlyServerWithoutVolume || view.Operation.Kind == OperationKind.Resize)
+        bool allowsLoss = view.Operation.Waivers.HarmfulChanges && view.Operation.Kind != OperationKind.Resize;
+        if (!isOnlyServerWithoutVolume || !allowsLoss)
         {
             return RolloutFinding.None;
         }
@@ -190,14 +192,34 @@ internal static class DataLossRules
             || view.Pods.All(other => DataEvidence.HasNeverBeenReady(view.Set, other));
         bool isNewSet = hasNeverServed && BootstrapRules.HasNothingToLose(view.Set);
         bool isEmpty = view.IsEmptySet || isNewSet || hasNotRun || DataEvidence.HasNoData(view.Set, pod);
-        if (!ephemeralData.Pods.Contains(pod) || isEmpty)
+        if (isEmpty)
         {
             return null;
+        }
+
+        if (!ephemeralData.Pods.Contains(pod))
+        {
+            return CheckOnlyServerWithoutVolume(view, pod);
         }
 
         return MajorityKeepsData(view, ephemeralData)
             ? null
             : ephemeralData.ToRefusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
+    }
+
+    private static PlanRefusal? CheckOnlyServerWithoutVolume(OperationView view, ObservedPod pod)
+    {
+        if (!view.IsOnlyServer || pod.KeepsData || view.Operation.Waivers.HarmfulChanges)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.DataWouldBeLost,
+            $"A new Pod for '{pod.Name}' would delete all data, because this only server has no volume.",
+            "To keep the data, save it with Save-ConsulSnapshot, and restore it afterward. "
+                + "To replace the Pod, add -Force."
+        );
     }
 
     // Each committed entry is on at least one server of any majority.

@@ -42,8 +42,8 @@ internal sealed record Waivers
     public bool DifferentData { get; init; }
 
     /// <summary>
-    /// Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all
-    /// reads.
+    /// Whether servers get a change that harms them, such as a memory limit below their use, a limit that refuses all
+    /// reads, or a new Pod for an only server without a volume.
     /// </summary>
     public bool HarmfulChanges { get; init; }
 

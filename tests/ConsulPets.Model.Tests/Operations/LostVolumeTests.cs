@@ -77,7 +77,7 @@ public sealed class LostVolumeTests
     [InlineData(1, false, OperationKind.Resize, false)]
     [InlineData(1, true, OperationKind.Restart, false)]
     [InlineData(3, false, OperationKind.Restart, false)]
-    internal void Plan_notes_that_the_only_server_has_no_volume(
+    internal void Forced_plan_notes_that_the_only_server_has_no_volume(
         int size,
         bool keepsData,
         OperationKind kind,
@@ -85,8 +85,9 @@ public sealed class LostVolumeTests
     )
     {
         PetSetObservation set = Given.Healthy(size).Pod("consul-0", pod => pod with { KeepsData = keepsData });
+        OperationRequest request = Given.Request(kind) with { Waivers = new() { HarmfulChanges = true } };
 
-        Assert.Equal(hasNote, GetFinding(set, Given.Request(kind)).Notes.Count > 0);
+        Assert.Equal(hasNote, GetFinding(set, request).Notes.Count > 0);
     }
 
     [Theory]

@@ -70,8 +70,11 @@ public sealed class DataLossRulesTests : IAsyncLifetime
         Assert.Equal("DataWouldBeLost", set.Shell.Run($"{command} @kube -WhatIf").ErrorId);
     }
 
-    [Fact]
-    public void Only_server_that_was_created_without_a_volume_restarts_and_the_plan_names_the_loss()
+    [Theory]
+    [InlineData("Restart-ConsulPetSet consul")]
+    [InlineData("Restart-ConsulPet consul-0")]
+    [InlineData("Update-ConsulPetSet consul -Annotation @{ a = 'b' }")]
+    public void Only_server_without_a_volume_gets_a_new_Pod_only_with_Force(string command)
     {
         set.KeepOneServer();
         set.DeleteClaims();
@@ -79,7 +82,11 @@ public sealed class DataLossRulesTests : IAsyncLifetime
         set.Set.Cluster.Change("default", "pods", "consul-0", static pod =>
             pod["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"data","emptyDir":{}}]""")
         );
-        Assert.Contains("all data is lost", Plan("Restart-ConsulPetSet consul"), StringComparison.Ordinal);
+        int earlierChanges = set.Server.Changes.Count;
+
+        Assert.Equal("DataWouldBeLost", set.Shell.Run($"{command} @kube -Confirm:$false").ErrorId);
+        Assert.Empty(set.Server.Changes.Skip(earlierChanges));
+        Assert.Contains("all data is lost", Plan($"{command} -Force"), StringComparison.Ordinal);
     }
 
     [Fact]
