@@ -14,6 +14,7 @@ internal sealed class KeyEditor
     private readonly DataSource source;
     private readonly LiveKeyTarget target;
     private readonly KeyWriter writer;
+    private readonly WriteBudget? budget;
     private readonly Action<string> onVerbose;
 
     /// <param name="description">The pet set or the address, as part of a sentence.</param>
@@ -29,6 +30,7 @@ internal sealed class KeyEditor
             // Without a lost response, the equal content is from another client.
             AcceptsEqualKey = key => target.UnconfirmedWrites > 0 || !ownKeyNames.Contains(key.Name),
         };
+        budget = !deletes && source is { Cluster: { } cluster, Set: { } set } ? new WriteBudget(cluster, set) : null;
         Report = new KeyEditReport(description, deletes);
     }
 
@@ -89,6 +91,11 @@ internal sealed class KeyEditor
     private async Task WriteBatchAsync(IReadOnlyList<KeyEntry> batch, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (budget is not null)
+        {
+            await budget.ReserveAsync(batch, cancellationToken);
+        }
+
         int earlierUnconfirmedWrites = target.UnconfirmedWrites;
         using var lateStop = new Deadline(Timeout.InfiniteTimeSpan, CancellationToken.None);
         Task write = writer.WriteAsync([.. batch], lateStop.Token);

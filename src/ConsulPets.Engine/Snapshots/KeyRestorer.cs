@@ -43,10 +43,14 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     public Task WriteAsync(bool creates, bool overwrites, CancellationToken cancellationToken)
     {
         target.Cluster.OnWaiting?.Invoke("writing keys");
-        return keys.ForEachBatchAsync(
-            batch => Writer.WriteAsync([.. SelectConfirmedKeys(batch, creates, overwrites)], cancellationToken),
-            cancellationToken
-        );
+        return keys.ForEachBatchAsync(WriteBatchAsync, cancellationToken);
+
+        async Task WriteBatchAsync(IReadOnlyList<KeyEntry> batch)
+        {
+            List<KeyEntry> writes = [.. SelectConfirmedKeys(batch, creates, overwrites)];
+            await target.Budget.ReserveAsync(writes, cancellationToken);
+            await Writer.WriteAsync(writes, cancellationToken);
+        }
     }
 
     private IEnumerable<KeyEntry> SelectConfirmedKeys(IReadOnlyList<KeyEntry> batch, bool creates, bool overwrites)

@@ -25,9 +25,15 @@ internal sealed class RestoreTarget(
 
     public long FreeMemory => leaderAccess.Reader.GetFreeMemory(leaderAccess.Leader);
 
+    /// <summary>The memory for the restored keys. <see cref="CheckAsync"/> creates it.</summary>
+    public WriteBudget Budget { get; private set; } = null!;
+
     /// <summary>Checks that the set accepts the restore.</summary>
-    public async Task CheckAsync(CancellationToken cancellationToken) =>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
         cachedObservation = await ObserveAsync(cancellationToken);
+        Budget = new WriteBudget(cluster, cachedObservation);
+    }
 
     /// <summary>Runs the writes under the set's Lease.</summary>
     /// <param name="overwrites">Whether to save the current data first.</param>

@@ -26,6 +26,30 @@ public sealed class KeyEditScenario
         "/k/a",
     ];
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Too_many_keys_stop_before_a_server_runs_out_of_memory(ClusterKind cluster)
+    {
+        const string Write = """
+            1..300 | ForEach-Object {
+                $value = [byte[]]::new(500KB)
+                [Random]::Shared.NextBytes($value)
+                [pscustomobject]@{ Key = "big/$_"; Value = $value }
+            } | Set-ConsulKey @kube
+            """;
+        using var ns = new TestNamespace(cluster, "full-keys");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", "-Resources @{ requests = @{ memory = '192Mi' }; limits = @{ memory = '192Mi' } }");
+
+        ShellResult result = shell.Run(Write);
+
+        Assert.Equal("ServerLacksMemory", result.ErrorId);
+        int stored = ns.Api.Keys("consul-0", "big/").Length;
+        Assert.InRange(stored, 30, 299);
+        Assert.Contains($"Wrote {stored} keys", $"{result.Errors[0]}", StringComparison.Ordinal);
+        shell.Ok("Set-ConsulKey small value @kube; Remove-ConsulKey big/1 @kube");
+        Assert.All(shell.Servers().Values, static server => Assert.Equal("0", server.Text("Restarts")));
+    }
+
     [Scenario(ClusterKind.Sandbox)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Names_bytes_and_flags_arrive_exactly(ClusterKind cluster)
