@@ -13,6 +13,7 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
     // The argument is the destination. The script destination.sh keeps the lists of its uploads on the volume.
     private const string ListScript = $"""
         cd {BackupManifest.Folder}; for file in *.snap; do [ ! -f "$file" ] || echo "$file $(wc -c <"$file")"; done
+        for file in *.snap; do [ ! -e "$file.keep" ] || echo "before a loss: $file"; done
         echo uploaded: $(cat .upload-$(echo "$1" | md5sum | cut -c 1-8)-* 2>/dev/null)
         """;
 

@@ -17,6 +17,7 @@ report() {
   {
     for file in "$SET"-*.snap; do
       [ ! -f "$file" ] || echo "${file#"$SET-"} $(wc -c <"$file")"
+      [ ! -e "$file.keep" ] || echo "before a loss: ${file#"$SET-"}"
     done
     printf '%s' "$1" | tr '\n' ' ' | cut -c 1-800
   } >/dev/termination-log
@@ -28,15 +29,39 @@ fail() {
   exit 1
 }
 
-# index FILE: prints the Raft index of a snapshot.
-index() {
-  consul snapshot inspect "$1" | grep -m 1 Index | tr -dc 0-9
+# position FILE: prints the Raft index and the term of a snapshot. It fails if the file cannot be read.
+position() {
+  consul snapshot inspect "$1" | grep -m 2 -E '^ *(Index|Term) ' | tr -dc '0-9\n' | tr '\n' ' ' | grep -E '^[0-9]+ [0-9]+ $'
 }
 
-# replace OLD NEW: deletes an old backup. The index falls only if the servers have lost all data
-# and started empty. The last backup from before that is kept, because the new ones do not replace it.
+# servers FILE: prints the IDs of the servers that a snapshot lists.
+servers() {
+  gzip -dc "$1" 2>/dev/null | head -c 65536 | tr -d '\0' | grep -m 1 '"Configuration"' |
+    grep -oE '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}' || true
+}
+
+# has_new_servers OLD NEW: tests whether two snapshots have no server in common.
+has_new_servers() {
+  old_servers=$(servers "$1")
+  [ -n "$old_servers" ] && ! servers "$2" | grep -qF "$old_servers"
+}
+
+# mark OLD NEW: marks a backup if the servers started empty before the next one. Otherwise, the index
+# and the term never fall, and the leader of a term is in each of its snapshots. It fails if it
+# cannot compare the files.
+mark() {
+  old=$(position "$1") && new=$(position "$2") || return 1
+  # shellcheck disable=SC2086
+  set -- "$1" "$2" $old $new
+  if [ "$5" -lt "$3" ] || [ "$6" -lt "$4" ] || { [ "$6" -eq "$4" ] && has_new_servers "$1" "$2"; }; then
+    touch "$1.keep"
+  fi
+}
+
+# replace OLD NEW: deletes an old backup. The last one from before a loss stays, because the later
+# ones do not replace it.
 replace() {
-  if [ "$(index "$1")" -le "$(index "$2")" ]; then rm "$1"; fi
+  if [ ! -e "$1.keep" ] && mark "$1" "$2" && [ ! -e "$1.keep" ]; then rm "$1"; fi
 }
 
 delete_old_backups() {
@@ -101,13 +126,17 @@ until
 do
   attempts=$((attempts - 1))
   [ "$attempts" -gt 0 ] || fail "Cannot save a snapshot: $output"
-  case $output in *.new/snapshot*"no space left"*) rm -f "$SET"-*.untested.snap ;; esac
+  for file in "$SET"-*.untested.snap; do
+    case $output in *.new/snapshot*"no space left"*) [ -e "$file.keep" ] || rm -f "$file" ;; esac
+  done
   sleep 10
 done
 chmod 600 .new/snapshot
 for file in "$SET"-*.untested.snap; do
   [ ! -f "$file" ] || replace "$file" .new/snapshot
 done
+newest=$(printf '%s\n' "$SET"-*Z.snap | tail -n 1)
+[ ! -f "$newest" ] || mark "$newest" .new/snapshot || true
 mv .new/snapshot "$name.untested.snap"
 output=$(restore "$name.untested.snap" 2>&1) ||
   fail "Cannot restore the snapshot into a temporary server: $output $(grep -m 1 panic: /tmp/server.log || tail -n 1 /tmp/server.log)"

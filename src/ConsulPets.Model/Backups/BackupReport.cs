@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Backups;
 
 /// <summary>
-/// What a backup run reports in its termination message: a line for each stored backup, and then <c>done</c> or
-/// <c>failed: reason</c>.
+/// What a backup run reports in its termination message: a line for each stored backup, a line for each last backup
+/// before a loss, and then <c>done</c> or <c>failed: reason</c>.
 /// </summary>
 /// <param name="Backups">Newest first.</param>
 /// <param name="Problem">Why the run failed. Null if it succeeded.</param>
@@ -29,7 +29,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
 
         IEnumerable<ConsulBackup> backups = BackupLine()
             .Matches(message)
-            .Select(line => ParseBackup(line, petSet))
+            .Select(line => ParseBackup(line, petSet, message))
             .OrderByDescending(static backup => backup.Time);
         Group problem = result.Groups["problem"];
         var report = new BackupReport([.. backups], problem.Success ? problem.Value : null);
@@ -74,7 +74,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
         return null;
     }
 
-    private static ConsulBackup ParseBackup(Match line, string petSet) =>
+    private static ConsulBackup ParseBackup(Match line, string petSet, string message) =>
         new()
         {
             Name = $"{petSet}-{line.Groups["file"].Value}",
@@ -87,6 +87,10 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
             ),
             Size = long.Parse(line.Groups["size"].Value, CultureInfo.InvariantCulture),
             IsTested = !line.Groups["untested"].Success,
+            IsLastBeforeLoss = message.Contains(
+                $"before a loss: {line.Groups["file"].Value}",
+                StringComparison.Ordinal
+            ),
         };
 
     [GeneratedRegex(

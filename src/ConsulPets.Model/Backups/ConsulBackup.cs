@@ -22,6 +22,9 @@ public sealed partial record ConsulBackup : ClusterObject
     /// <summary>Whether a temporary server restored it without an error.</summary>
     public required bool IsTested { get; init; }
 
+    /// <summary>Whether the servers started empty after this backup, so that later ones can lack its data.</summary>
+    public bool IsLastBeforeLoss { get; init; }
+
     /// <summary>Whether the destination has the backup. Null if no run has reported that.</summary>
     public bool? IsUploaded { get; init; }
 
@@ -35,8 +38,8 @@ public sealed partial record ConsulBackup : ClusterObject
     }
 
     /// <summary>
-    /// The folder at the destination: the original namespace, and one life of the data. Null if the backup is on the
-    /// volume.
+    /// The folder at the destination: the original namespace, and a name that changes when the servers start empty.
+    /// Null if the backup is on the volume.
     /// </summary>
     public string? Series
     {

@@ -13,6 +13,32 @@ public sealed class BackupScenario
         """;
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Last_backup_from_before_a_loss_stays_after_many_new_writes(ClusterKind cluster)
+    {
+        const string Backup = "Enable-ConsulBackup consul @kube -Keep 1 -StorageSize 1Gi -RunNow";
+        using var ns = new TestNamespace(cluster, "emptied");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        string good = shell.One(Backup).Text("Name");
+        ns.Api.Delete("persistentvolumeclaims", "data-consul-0");
+        ns.Api.KillPods("consul-0");
+        shell.Ok("Wait-ConsulPetSet consul @kube");
+        shell.Ok("1..200 | ForEach-Object { Set-ConsulKey heartbeat $_ @kube }");
+
+        shell.Ok(Backup);
+        string newest = shell.One(Backup).Text("Name");
+
+        Assert.All([string.Empty, "-FromVolume"], source =>
+            Assert.Equal(
+                [(newest, "False"), (good, "True")],
+                shell
+                    .Ok($"Get-ConsulBackup consul @kube {source}")
+                    .Output.Select(static backup => (backup.Text("Name"), backup.Text("IsLastBeforeLoss")))
+            )
+        );
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Tested_backups_of_secured_servers_are_kept_in_the_requested_number(ClusterKind cluster)
     {

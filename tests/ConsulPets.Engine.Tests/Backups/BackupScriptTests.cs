@@ -5,17 +5,18 @@ namespace ConsulPets.Engine.Tests.Backups;
 
 public sealed class BackupScriptTests : IDisposable
 {
-    // A snapshot is a file with its index.
+    // A snapshot is a file with its index. Its term and the last digit of its server's ID can follow, after slashes.
     private const string Commands = """
         consul() {
           case "$1 $2" in
-            "snapshot inspect") printf ' ID      1-2-3\n Index   %s\n Term    1\n' "$(cat "$3")" ;;
+            "snapshot inspect") printf ' ID  1-2-3\n Index  %s\n Term  %s\n\n Index  9  1KB\n' $(echo "$(cat "$3")/1" | tr / ' ' | cut -d ' ' -f 1,2) ;;
             "snapshot save")
               if [ -e full ] && ls *.untested.snap; then echo "write $3: no space left on device"; return 1; fi
-              echo 3 >"$3" ;;
+              echo "$NEXT" >"$3" ;;
             "catalog nodes") echo 127.0.0.1 ;;
           esac
         }
+        gzip() { echo "\"Configuration\" 00000000-0000-0000-0000-00000000000$(echo "$(cat "$2")/1/1" | cut -d / -f 3)"; }
         sleep() { :; }
 
         """;
@@ -39,6 +40,37 @@ public sealed class BackupScriptTests : IDisposable
     }
 
     [LinuxTheory]
+    [InlineData("3/2/2")]
+    [InlineData("200/1/2")]
+    [InlineData("200/2/2")]
+    public void Backup_from_before_a_loss_stays_when_the_index_has_caught_up(string firstAfterLoss)
+    {
+        Write("consul-20260101T030000Z.snap", "100/2/1");
+        Run(keep: 1, firstAfterLoss);
+        folder.GetFiles("*.snap").MaxBy(static file => file.Name)!.MoveTo($"{folder}/consul-20260102T030000Z.snap");
+        Write("consul-20260103T030000Z.snap", "500/3/2");
+
+        Assert.Equal("100/2/1 600/3/2", Run(keep: 1, "600/3/2"));
+        Assert.Contains("before a loss: 20260101T030000Z.snap", File.ReadLines($"{folder}/log"));
+    }
+
+    [LinuxFact]
+    public void Backup_that_cannot_be_read_stays_and_is_no_loss()
+    {
+        Write("consul-20260101T030000Z.snap", "damaged");
+
+        Assert.Equal("damaged 3", Run(keep: 1));
+        Assert.Empty(folder.GetFiles("*.keep"));
+    }
+
+    [LinuxFact]
+    public void Servers_that_were_replaced_one_at_a_time_are_no_loss()
+    {
+        Write("consul-20260101T030000Z.snap", "100/2/1");
+        Assert.Equal("200/3/2", Run(keep: 1, "200/3/2"));
+    }
+
+    [LinuxTheory]
     [InlineData("2", "3")]
     [InlineData("90", "90 3")]
     public void Untested_backup_is_kept_if_the_servers_have_lost_all_data_since_then(string before, string after)
@@ -58,7 +90,7 @@ public sealed class BackupScriptTests : IDisposable
     private void Write(string name, string index) => File.WriteAllText(Path.Combine(folder.FullName, name), index);
 
     // Returns the indexes of the backups, oldest first.
-    private string Run(int keep)
+    private string Run(int keep, string next = "3")
     {
         using var reader = new StreamReader(typeof(BackupManifest).Assembly.GetManifestResourceStream("backup.sh")!);
         string script = reader
@@ -68,6 +100,7 @@ public sealed class BackupScriptTests : IDisposable
             .Replace("/tmp/server", $"{folder.FullName}/server", StringComparison.Ordinal);
         var start = new ProcessStartInfo("sh", ["-c", Commands + script]) { RedirectStandardError = true };
         start.Environment["SET"] = "consul";
+        start.Environment["NEXT"] = next;
         start.Environment["KEEP"] = $"{keep}";
         using Process process = Process.Start(start)!;
         string errors = process.StandardError.ReadToEnd();

@@ -28,6 +28,13 @@ public class BackupReportTests
     }
 
     [Fact]
+    public void Last_backup_before_a_loss_is_marked()
+    {
+        BackupReport report = BackupReport.Parse($"{Stored}before a loss: 20261217T030000Z.snap\ndone", "consul")!;
+        Assert.Equal([false, false, true], report.Backups.Select(static backup => backup.IsLastBeforeLoss));
+    }
+
+    [Fact]
     public void Failed_run_reports_the_reason_and_the_stored_backups()
     {
         BackupReport report = BackupReport.Parse($"{Stored}failed: Cannot save a snapshot: status 500 ", "consul")!;
