@@ -63,6 +63,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             SettingsOverlay.AddTo(newTemplate);
         }
 
+        if (change.RenewsGuard)
+        {
+            newTemplate["metadata"]!["annotations"]!.AsObject().Remove(ServerStart.Annotation);
+        }
+
         StartGuard.RestoreMissingScript(newTemplate);
         bool? hasGuard = await ShouldOmitGuardForScriptsAsync(workload, workloadJson, change, cancellationToken)
             ? false
@@ -145,7 +150,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     {
         bool addsScripts = ServerStart.RunsScripts(change.ServerConfigJson);
         bool addsGuard = change.HasGuard is true;
-        if (change.IsGuardRequested || (!addsScripts && !addsGuard))
+        if (change.IsGuardRequested || change.HasGuard is false || (!addsScripts && !addsGuard))
         {
             return false;
         }
@@ -163,7 +168,9 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             settings.AddRange(configMap.Map("data").Values);
         }
 
-        return StartGuardRules.ShouldOmitForScriptChecks(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
+        bool hasScripts = settings.Any(ServerStart.RunsScripts);
+        StartGuardRules.CheckFirstScript(workload, hasScripts, addsScripts)?.Throw(workload.FullName);
+        return !workload.HasStartGuard && (hasScripts || addsScripts);
     }
 
     // An account without this right can update the set, and another account can add the token later.

@@ -25,6 +25,9 @@ internal sealed record TemplateChange
     /// <summary>Whether the Pods have the start guard. Null to add it only if they are replaced anyway.</summary>
     public bool? HasGuard { get; init; }
 
+    /// <summary>Whether the guard gets the script of this version.</summary>
+    public bool RenewsGuard { get; init; }
+
     /// <summary>
     /// Whether the user wants the guard even if the servers run scripts (<see cref="ServerStart.RunsScripts"/>).
     /// </summary>

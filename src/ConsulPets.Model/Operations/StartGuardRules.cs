@@ -10,10 +10,10 @@ internal static class StartGuardRules
     /// Returns whether an update writes a new template, and replaces all Pods with it anyway. An update that repairs an
     /// unready set gets no second change.
     /// </summary>
-    public static bool CanAddWithoutExtraRestart(OperationView view)
+    public static bool CanChangeWithoutExtraRestart(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        return view.Workload is { HasStartGuard: false, DeploymentTool: null, GitOpsController: null }
+        return view.Workload is { DeploymentTool: null, GitOpsController: null }
             && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
             && !OperationContinuation.Continues(fullRollout, view.Observation)
             && view.Pods.All(static pod => pod.Ready)
@@ -36,16 +36,23 @@ internal static class StartGuardRules
     }
 
     /// <summary>
-    /// Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts
-    /// has them on request.
+    /// Refuses the first script of guarded servers in an update without -StartGuard. A set that already has both the
+    /// guard and scripts has them on request.
     /// </summary>
-    public static bool ShouldOmitForScriptChecks(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
-        workload switch
+    public static PlanRefusal? CheckFirstScript(ObservedWorkload workload, bool hasScripts, bool addsScripts)
+    {
+        if (!workload.HasStartGuard || hasScripts || !addsScripts)
         {
-            { HasStartGuard: false } => hasScripts || addsScripts,
-            { Replicas: 1, ClaimTemplates.Count: 0 } => false, // A new Pod would have no data.
-            _ => addsScripts && !hasScripts,
-        };
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.InvalidArgument,
+            $"-ServerConfig enables scripts, which the start guard of '{workload.Name}' can break.",
+            "To keep the guard, add -StartGuard. To remove it, add -StartGuard:$false. "
+                + $"For what each choice means, see {ServerStart.Guide}."
+        );
+    }
 
     /// <summary>
     /// Returns the warning for servers whose start guard did not protect their last start. Null if there are none.

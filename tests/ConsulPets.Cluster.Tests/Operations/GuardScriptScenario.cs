@@ -53,6 +53,23 @@ public sealed class GuardScriptScenario
         AssertScriptStays(cluster, File.ReadAllText(path));
     }
 
+    [Scenario(ClusterKind.Sandbox)]
+    public void Update_that_needs_new_Pods_renews_the_script_of_0_10(ClusterKind cluster)
+    {
+        const string Update = "Update-ConsulPetSet consul @kube -Label @{ team = 'a' }";
+        using var ns = new TestNamespace(cluster, "renewguard");
+        using Shell shell = ns.OperatorShell();
+        string earlierScript = ReadRecordedScript("0.10");
+        shell.Set("earlier", earlierScript);
+        shell.Bootstrap("consul", $"-Replicas 1 -Annotation @{{ '{Annotation}' = $earlier }}");
+        shell.None("Compare-ConsulPetSet consul @kube");
+
+        Assert.Contains("start guard changes", shell.Show($"{Update} -WhatIf"), StringComparison.Ordinal);
+        shell.Ok(Update);
+
+        Assert.Contains("watch_bootstrap", ScriptOf(ns.Api.Get("pods", "consul-0")), StringComparison.Ordinal);
+    }
+
     private static void AssertScriptStays(ClusterKind cluster, string earlierScript)
     {
         using var ns = new TestNamespace(cluster, "oldguard");

@@ -99,7 +99,7 @@ public sealed class StartGuardScenario
         AssertAnswered("replaced");
 
         shell.Ok("Update-ConsulPetSet consul @kube -StartGuard -ServerConfig @{ watches = $null }");
-        shell.Ok($"Update-ConsulPetSet consul @kube {Watch("later")}");
+        shell.Ok($"Update-ConsulPetSet consul @kube -StartGuard:$false {Watch("later")}");
         AssertAnswered("later");
         shell.None("Compare-ConsulPetSet consul @kube");
 

@@ -38,20 +38,21 @@ public sealed class GuardAndScriptsTests : RevisionsTest
         Assert.False(Plans("-Label @{ team = 'a' }", "start guard is added"));
     }
 
+    [Fact]
+    public void First_script_needs_a_decision_about_the_guard()
+    {
+        AddGuard(Settings);
+        Refused($"Update-ConsulPetSet consul {Watch}", "InvalidArgument");
+    }
+
     [Theory]
-    [InlineData(Settings, Watch, true)]
+    [InlineData(Settings, $"{Watch} -StartGuard:$false", true)]
     [InlineData(Settings, $"{Watch} -StartGuard", false)]
     [InlineData(Checks, Watch, false)]
     [InlineData(Settings, "-ServerConfig @{ log_level = 'debug'; enable_script_checks = $null }", false)]
-    public void First_script_removes_the_guard(string settings, string parameters, bool isRemoved)
+    public void Guard_is_removed_only_on_request(string settings, string parameters, bool isRemoved)
     {
-        Set.Change(static set =>
-            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject
-            {
-                ["consulpets.io/start-guard"] = "#!/bin/sh\n",
-            }
-        );
-        AddRevision(OldImage, settings, AllServers);
+        AddGuard(settings);
         Assert.Equal(isRemoved, Plans(parameters, "start guard is removed"));
     }
 
@@ -67,6 +68,17 @@ public sealed class GuardAndScriptsTests : RevisionsTest
     [InlineData("-StartGuard", "start guard")]
     public void New_Pods_are_explained_by_the_requested_change(string parameters, string cause) =>
         Assert.True(Plans(parameters, $"with a new Pod, because the {cause} changes"));
+
+    private void AddGuard(string settings)
+    {
+        Set.Change(static set =>
+            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject
+            {
+                ["consulpets.io/start-guard"] = "#!/bin/sh\n",
+            }
+        );
+        AddRevision(OldImage, settings, AllServers);
+    }
 
     private bool Plans(string parameters, string change) =>
         Question($"Update-ConsulPetSet consul {parameters}").Contains(change, StringComparison.Ordinal);

@@ -23,6 +23,7 @@ internal static class StartGuard
         "CFBA5A8A071347DCB19969790373C26ED1A66CC88798910D5D3F3E3735C47921", // 0.7.1
         "D33094F550D21DE6614C436DF22F5A10D7C9D1685B3D783B26CEBA8D68B3EE01", // 0.7.1, with a comment for ShellCheck
         "BE0538D9E41B8BA148E214EEADB6EED4BE55E42D1B8F77ED00A80D7ABB6D99D3", // 0.8.0 to 0.9.1
+        "0CB3A8549248889D223D8911759A616DDF0F12C1325A466A8C67BB23AAC326E0", // 0.10.0
     ];
 
     private static readonly string Script = ReadCompactScript();
@@ -75,6 +76,12 @@ internal static class StartGuard
 
         AddTo(template);
     }
+
+    /// <summary>Returns whether a template has the unedited script of an earlier release.</summary>
+    public static bool IsOutdated(JsonElement template) =>
+        template.Annotations().GetValueOrDefault(ServerStart.Annotation) is { } script
+        && script != Script
+        && IsReleasedScript(script);
 
     /// <summary>
     /// Adds the script if a template has only its mount. An empty file would take the place of Consul.

@@ -79,6 +79,24 @@ guard() {
   sleep 3
 }
 
+# Each server's health check is among the first entries of a Raft log. A segment of the WAL is mostly zeros.
+has_data() {
+  raft=/consul/data/raft
+  grep -qs Index $raft/snapshots/*/meta.json || grep -qs serfHealth $raft/raft.db ||
+    head -c 262144 $raft/wal/*.wal 2> /dev/null | tr -d '\0' | grep -q serfHealth
+}
+
+watch_bootstrap() {
+  trap '' HUP
+  while sleep 3 && kill -0 "$server" 2> /dev/null && ! has_data; do
+    if grep -qs 'confirm peer status.*32s' $folder.log/*; then
+      echo "==> This server is empty, and cannot ask another one for its data. It stops instead of starting a new cluster." >&2
+      kill -KILL "$server"
+      return
+    fi
+  done
+}
+
 # Each log record can contain this script, so its messages avoid the words that alerts search for.
 if [ "$(guard 2> /dev/null &)" = ready ]; then
   export ORIGINAL_HTTP_ADDR="$CONSUL_HTTP_ADDR" ORIGINAL_HTTP_SSL="$CONSUL_HTTP_SSL"
@@ -91,6 +109,14 @@ else
   rm -f $folder.worked
   bind=none
   echo "==> Start guard: $bind. See $folder/log." >&2
+fi
+
+# An empty server asks each server in gossip for its peers. If one does not answer for a minute, it bootstraps anyway,
+# and the new cluster overwrites that server's data. Only the log shows the last pause before that, at each log level.
+if [ -d /consul/data ] && ! has_data && ! settings "$@" | grep -qi 'log[-_]file'; then
+  rm -rf $folder.log
+  mkdir -m 700 $folder.log && set -- "$@" -log-file=$folder.log/ -log-rotate-bytes=1000000 -log-rotate-max-files=1
+  (watch_bootstrap &)
 fi
 
 # This header tells ConsulPets how the server has started.

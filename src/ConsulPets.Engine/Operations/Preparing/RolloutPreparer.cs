@@ -36,18 +36,18 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         request = request with { Waivers = Waivers.Create(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
-        if (
-            change.HasGuard is not null
-            || !ExpectedObjects.IsFromParameters(workload)
-            || !StartGuardRules.CanAddWithoutExtraRestart(rollout.View)
-        )
+        bool addsGuard =
+            change.HasGuard is null && !workload.HasStartGuard && ExpectedObjects.IsFromParameters(workload);
+        bool renewsGuard = workload.HasStartGuard && StartGuard.IsOutdated(rollout.Template!.Template);
+        if (!(addsGuard || renewsGuard) || !StartGuardRules.CanChangeWithoutExtraRestart(rollout.View))
         {
             return rollout;
         }
 
         // A policy can reject the guard, and the user has not asked for it.
+        TemplateChange guardedChange = addsGuard ? change with { HasGuard = true } : change with { RenewsGuard = true };
         PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
-            PlanAsync(change with { HasGuard = true }, rollout.Comparer)
+            PlanAsync(guardedChange, rollout.Comparer)
         );
         return guardedRollout ?? rollout;
 

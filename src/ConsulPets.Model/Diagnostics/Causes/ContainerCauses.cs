@@ -110,6 +110,13 @@ internal static partial class ContainerCauses
 
             problem = FormattableString.Invariant($"{verb} with code {exitCode}.{reason}");
         }
+        else if (pod.HasStartGuard && exitCode == 137 && lines.TakeLast(10).Any(IsUnansweredPeerQuery))
+        {
+            problem =
+                "started empty, and could not ask another server for its data. "
+                + "The start guard stops such a server, so that it starts no new cluster.";
+            remedy = "Let the servers reach each other's RPC port. Kubernetes restarts them within five minutes.";
+        }
         else
         {
             problem = names.Length == 1 ? $"was {signal}." : $"were {signal}.";
@@ -151,6 +158,9 @@ internal static partial class ContainerCauses
             warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Readiness", StringComparison.Ordinal)
         );
     }
+
+    private static bool IsUnansweredPeerQuery(LogLine line) =>
+        line.Text.Contains("Failed to confirm peer status", StringComparison.Ordinal);
 
     // No error in the log explains a signal. Consul catches those that it can, and then exits with 0 or 1.
     private static string? DescribeSignal(int exitCode, IReadOnlyList<LogLine> lines)
