@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Quorum;
@@ -201,6 +202,9 @@ internal sealed partial class QuorumRepairer
         {
             [UnfinishedOperation.RepairAnnotation] = server,
             [UnfinishedOperation.GuardedRepairAnnotation] = null,
+            [UnfinishedOperation.RepairIndexAnnotation] = server is null
+                ? null
+                : confirmedLogEnd?.Index.ToString(CultureInfo.InvariantCulture),
         };
         await cluster.AnnotateAsync(workload, annotations, cancellationToken);
         Report(step, workload.Name);

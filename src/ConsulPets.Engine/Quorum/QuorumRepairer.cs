@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Agents;
@@ -265,6 +266,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         {
             Set = set with { LostServers = LostServers },
             RecoveryServer = serverUnderRepair,
+            SurvivorIndex = confirmedLogEnd?.Index ?? (serverUnderRepair is null ? null : FindSurvivorIndex(json)),
             HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
             UnblockedServers = fixedServers,
@@ -276,6 +278,12 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             IsStarted = isStarted || serverUnderRepair is not null,
             OnlyRejoins = onlyRejoins && serverUnderRepair is null,
         };
+    }
+
+    private static long? FindSurvivorIndex(JsonElement workloadJson)
+    {
+        string? text = workloadJson.Annotations().GetValueOrDefault(UnfinishedOperation.RepairIndexAnnotation);
+        return long.TryParse(text, CultureInfo.InvariantCulture, out long index) ? index : null;
     }
 
     // After the confirmation, the step itself looks at the volume.

@@ -12,6 +12,9 @@ internal static class UnfinishedOperation
     /// <summary>Names the survivor of that repair if its recovery relies on the start guard.</summary>
     public const string GuardedRepairAnnotation = "consulpets.io/quorum-repair-guard";
 
+    /// <summary>The index of the last entry in the log of that survivor.</summary>
+    public const string RepairIndexAnnotation = "consulpets.io/quorum-repair-index";
+
     private const string Protect = "Protect";
 
     /// <summary>

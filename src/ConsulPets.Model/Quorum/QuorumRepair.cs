@@ -43,6 +43,9 @@ internal sealed record QuorumRepairObservation
     /// <summary>The server that an unfinished repair makes the leader.</summary>
     public string? RecoveryServer { get; init; }
 
+    /// <summary>The end of the log that the repair must keep. Null if no majority was lost, or if unknown.</summary>
+    public long? SurvivorIndex { get; init; }
+
     /// <summary>Whether this server has a <c>peers.json</c> that it did not read yet. Null if unknown.</summary>
     public bool? HasPeersFile { get; init; } = false;
 

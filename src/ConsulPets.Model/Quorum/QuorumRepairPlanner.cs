@@ -53,6 +53,11 @@ internal static class QuorumRepairPlanner
 
         if (set.Consul is { HasLeader: true })
         {
+            if (CheckLeaderHasData(observation) is { } refusal)
+            {
+                return refusal;
+            }
+
             bool isFullRepair = observation.IsStarted && !observation.OnlyRejoins;
             if (isFullRepair || GossipRejoin.FindIsolatedServers(set).Count > 0)
             {
@@ -226,6 +231,31 @@ internal static class QuorumRepairPlanner
         }
 
         return new();
+    }
+
+    // The log of a leader that continues the survivor's data is at least as long.
+    private static PlanRefusal? CheckLeaderHasData(QuorumRepairObservation observation)
+    {
+        PetSetObservation set = observation.Set;
+        ObservedServer? leader = set.Servers.FirstOrDefault(server => server.NodeId == set.Consul!.Leader?.Id);
+        if (leader?.Log is not { } log || observation.SurvivorIndex is not { } index || log.Index >= index)
+        {
+            return null;
+        }
+
+        string kind = set.Workload.Kind.ToString().ToLowerInvariant();
+        Advice endRepair = Advice.Run(
+            "Then, to end the repair",
+            $"kubectl annotate {kind} {set.Workload.Name} {UnfinishedOperation.RepairAnnotation}-"
+        );
+        return new PlanRefusal(
+            ErrorId.ServerDataDiffers,
+            $"'{set.Workload.Name}' has a leader, but not the data of the surviving server. "
+                + Invariant($"The log of {leader.Pod} ends at index {log.Index}, and the survivor's ended at {index}. ")
+                + "Probably, empty servers have started a new cluster.",
+            $"Restart no server, and follow \"If empty servers have started a new cluster\" in {Runbook}. "
+                + endRepair.Format(set.Workload.Scope)
+        );
     }
 
     // A server that has left Raft can have one other voter in its configuration.

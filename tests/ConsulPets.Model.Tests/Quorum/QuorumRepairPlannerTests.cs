@@ -51,6 +51,25 @@ public class QuorumRepairPlannerTests
         Assert.Matches("operator:read", Decide(set, repaired: "consul-0").WaitReason);
     }
 
+    [Theory]
+    [InlineData(49, ErrorId.ServerDataDiffers)]
+    [InlineData(50, null)]
+    public void Leader_must_have_the_log_of_the_survivor(long leaderIndex, ErrorId? error)
+    {
+        PetSetObservation set = Given.Healthy() with
+        {
+            Servers = [Survivor("consul-0", index: leaderIndex), Survivor("consul-1"), Survivor("consul-2")],
+        };
+        var observation = new QuorumRepairObservation
+        {
+            Set = set,
+            SurvivorIndex = 50,
+            IsStarted = true,
+        };
+
+        Assert.Equal(error, QuorumRepairPlanner.Decide(observation).Refusal?.ErrorId);
+    }
+
     /// <summary>The term decides before the index.</summary>
     [Theory]
     [InlineData(null, false, QuorumRepairStep.StartRepair, "consul-1")]

@@ -26,6 +26,7 @@ internal static class ObjectNormalizer
         ProtectionGoal.AnnotationName,
         UnfinishedOperation.RepairAnnotation,
         UnfinishedOperation.GuardedRepairAnnotation,
+        UnfinishedOperation.RepairIndexAnnotation,
         TemporarySelector.Annotation,
     ];
 

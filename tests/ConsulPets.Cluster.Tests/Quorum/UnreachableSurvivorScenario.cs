@@ -1,0 +1,80 @@
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Two servers return empty while they cannot ask the third one for its data.</summary>
+public sealed class UnreachableSurvivorScenario
+{
+    private const string Rule = "INPUT -p tcp --dport 8300 -j REJECT --reject-with tcp-reset";
+    private const string WriteKeys = "1..200 | ForEach-Object { Set-ConsulKey precious $_ @kube }";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Guarded_servers_stop_instead_of_starting_a_new_cluster(ClusterKind cluster) =>
+        AssertEmptyServersStop(cluster, "log_level = 'info'");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Guarded_servers_also_stop_if_they_log_only_errors_as_JSON(ClusterKind cluster) =>
+        AssertEmptyServersStop(cluster, "log_level = 'error'; log_json = $true");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Repair_fails_if_unguarded_servers_have_started_a_new_cluster(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "overwritten");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        ns.BootstrapWithoutGuard(shell, ShortTimers);
+        shell.Ok(WriteKeys);
+        string repair = $"Repair-ConsulQuorum consul -Path '{folder.Path}'";
+
+        LoseTwoServers(ns, shell);
+        Assert.StartsWith("StartRepair", KilledProcess.Run(ns, repair, ["JoinServers"]), StringComparison.Ordinal);
+        Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");
+        ns.RunIptables("consul-0", $"-D {Rule}");
+        Wait.Until(() => ns.Api.TryPutKey("consul-0", "new"), "the survivor does not follow");
+
+        Assert.Equal("ServerDataDiffers", shell.Run($"{repair} @kube").ErrorId);
+        Assert.Contains("precious", ns.Consul("consul-0", "kv", "export", "-stale"), StringComparison.Ordinal);
+        string snapshot = Assert.Single(Directory.GetFiles(folder.Path, "*.snap"));
+        shell.Ok($"Restore-ConsulSnapshot '{snapshot}' consul @kube -PreviousPath '{folder.Path}'");
+        new Kubectl(ns).Run("annotate statefulset consul consulpets.io/quorum-repair-");
+        Assert.Equal("200", shell.One("Get-ConsulKey precious @kube").Text("Value"));
+    }
+
+    private static void AssertEmptyServersStop(ClusterKind cluster, string settings)
+    {
+        using var ns = new TestNamespace(cluster, "blind");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        shell.Bootstrap("consul", $"-ServerConfig @{{ {settings} }}");
+        var data = new UserData(ns);
+
+        LoseTwoServers(ns, shell);
+        Wait.Until(() => ns.Restarts("consul-1") > 1 && ns.Restarts("consul-2") > 1, "the empty servers do not stop");
+        Wait.Until(
+            () =>
+                shell
+                    .One("(Test-ConsulPetSet consul @kube)[0]")
+                    .Text("Detail")
+                    .Contains("start guard stops", StringComparison.Ordinal),
+            "the check does not name the start guard"
+        );
+        ns.RunIptables("consul-0", $"-D {Rule}");
+        Wait.Until(
+            () => shell.Run("Repair-ConsulQuorum consul @kube -WhatIf").Errors.Count == 0,
+            "the empty servers do not start"
+        );
+        shell.Ok($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'");
+
+        data.AssertOnEveryServer();
+    }
+
+    private static void LoseTwoServers(TestNamespace ns, Shell shell)
+    {
+        // Otherwise, a lost server could still answer the successor of the other one.
+        foreach (string server in ns.Api.Names("pods"))
+        {
+            ns.RunIptables(server, $"-I {Rule}");
+        }
+
+        ns.LoseVolumes("consul-1", "consul-2");
+        shell.WaitUntilRepairIsSuggested();
+    }
+}
