@@ -151,7 +151,7 @@ public sealed record ConsulQuorumTest : ClusterObject
             };
     }
 
-    // Gossip and Autopilot notice a stopped Pod some seconds later.
+    // Gossip notices a stopped Pod some seconds later, and Autopilot later still.
     private static HashSet<string> GetHealthyVoterIds(PetSetObservation observation, ServerMatcher matcher)
     {
         ObservedConsul consul = observation.Consul!;
@@ -161,7 +161,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         return
         [
             .. consul
-                .Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id))
+                .Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !consul.IsLostInGossip(peer.Id))
                 .Select(static peer => peer.Id)
                 .Except(stoppingIds.OfType<string>()),
         ];

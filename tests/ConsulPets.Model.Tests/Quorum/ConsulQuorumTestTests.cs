@@ -32,6 +32,16 @@ public class ConsulQuorumTestTests
     }
 
     [Fact]
+    public void Voter_that_gossip_has_lost_does_not_count_before_Autopilot_notices()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Member("consul-2", static member => member with { Status = ConsulMemberStatus.Failed });
+
+        Assert.Equal(QuorumAnswer.No, ConsulQuorumTest.Evaluate(set, ["consul-0"], graceful: false).Answer);
+    }
+
+    [Fact]
     public void Reasons_use_the_singular_for_one_server()
     {
         ConsulQuorumTest test = ConsulQuorumTest.Evaluate(Given.Healthy(1), Names(1), graceful: false);
