@@ -10,7 +10,6 @@ cd /backups
 
 # Some clusters give each Pod a proxy, which cannot reach the servers.
 unset http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY
-name="$SET-$(date -u +%Y%m%dT%H%M%SZ)"
 
 # report RESULT: writes the termination message.
 report() {
@@ -46,6 +45,18 @@ has_new_servers() {
   [ -n "$old_servers" ] && ! servers "$2" | grep -qF "$old_servers"
 }
 
+# domain FILE: prints the trust domain of a snapshot, which each new cluster with a service mesh chooses.
+domain() {
+  gzip -dc "$1" 2>/dev/null | tr -cs '0-9a-zA-Z-' '\n' | grep -A 1 -x ExternalTrustDomain | tail -n 1
+}
+
+# has_new_domain OLD NEW: tests whether other servers have chosen another trust domain. Only then does it read all data.
+has_new_domain() {
+  [ "$(servers "$1" | sort)" != "$(servers "$2" | sort)" ] || return 1
+  old_domain=$(domain "$1")
+  [ -n "$old_domain" ] && [ "$old_domain" != "$(domain "$2")" ]
+}
+
 # mark OLD NEW: marks a backup if the servers started empty before the next one. Otherwise, the index
 # and the term never fall, and the leader of a term is in each of its snapshots. It fails if it
 # cannot compare the files.
@@ -53,7 +64,8 @@ mark() {
   old=$(position "$1") && new=$(position "$2") || return 1
   # shellcheck disable=SC2086
   set -- "$1" "$2" $old $new
-  if [ "$5" -lt "$3" ] || [ "$6" -lt "$4" ] || { [ "$6" -eq "$4" ] && has_new_servers "$1" "$2"; }; then
+  if [ "$5" -lt "$3" ] || [ "$6" -lt "$4" ] || { [ "$6" -eq "$4" ] && has_new_servers "$1" "$2"; } ||
+    has_new_domain "$1" "$2"; then
     touch "$1.keep"
   fi
 }
@@ -96,6 +108,58 @@ restore() {
   consul snapshot restore "$1" && consul catalog services
 }
 
+# ask ADDRESS PATH: sends a request to one server. Its certificate has the name localhost.
+ask() {
+  port=${CONSUL_HTTP_ADDR##*:}
+  echo "X-Consul-Token: $(cat "${CONSUL_HTTP_TOKEN_FILE:-/dev/null}")" |
+    curl -fsS -m 300 -H @- ${CONSUL_CACERT:+--cacert "$CONSUL_CACERT"} --connect-to "::$1:$port" \
+      "${CONSUL_HTTP_ADDR%%:*}://localhost:$port/v1/$2"
+}
+
+# list_entries ADDRESS: prints the index of each config entry that a server can drop, with its kind and name.
+list_entries() {
+  for kind in service-intentions service-defaults service-resolver service-router service-splitter proxy-defaults \
+    ingress-gateway terminating-gateway; do
+    ask "$1" "config/$kind?stale" >/tmp/entries || return 1
+    grep -oE "\"Kind\":\"$kind\",\"Name\":\"[^\"]*\"(,\"(Partition|Namespace)\":\"[^\"]*\")*|\"ModifyIndex\":[0-9]+" /tmp/entries |
+      awk '/^"Kind"/ { entry = $0; next } { print substr($0, 15), entry }'
+  done
+}
+
+# find_complete_server: prints a server that has the newest version of each config entry, "leader" if the leader will
+# do, or "none". Consul 1.22 and later can drop such entries at their start.
+find_complete_server() {
+  if consul version | grep -Eq '^Consul v?1\.([0-9]|1[0-9]|2[01])\.'; then echo leader && return; fi
+  service=${CONSUL_HTTP_ADDR#*//}
+  addresses=$(getent ahosts "${service%:*}" | awk '{ print ($1 ~ /:/ ? "[" $1 "]" : $1) }' | sort -u)
+  mkdir -p /tmp/servers
+  rm -f /tmp/servers/*
+  leader=""
+  for address in $addresses; do
+    if ask "$address" agent/self | grep -q '"leader":"true"'; then leader=$address; fi
+  done
+
+  # The leader comes last, so that it has each write that the others have shown.
+  for address in $(echo "$addresses" | grep -vxF "$leader") $leader; do
+    list_entries "$address" >"/tmp/servers/$address" || rm "/tmp/servers/$address"
+  done
+  cat /tmp/servers/* | sort -n | awk '{ entry = $0; sub(/^[0-9]+ /, "", entry); newest[entry] = $0 }
+    END { for (entry in newest) print newest[entry] }' | sort >/tmp/newest
+  if [ ! -f "/tmp/servers/$leader" ] || sort "/tmp/servers/$leader" | cmp -s - /tmp/newest; then echo leader && return; fi
+  for address in $addresses; do
+    if [ -f "/tmp/servers/$address" ] && sort "/tmp/servers/$address" | cmp -s - /tmp/newest; then echo "$address" && return; fi
+  done
+  echo none
+}
+
+# save FILE: saves a snapshot of the server in $source.
+save() {
+  case $source in
+    leader | none) consul snapshot save "$1" ;;
+    *) consul snapshot save -stale -http-addr="${CONSUL_HTTP_ADDR%%:*}://$source:${CONSUL_HTTP_ADDR##*:}" "$1" ;;
+  esac
+}
+
 report "failed: The run was interrupted"
 
 # Kubernetes omits the file if the Secret does not exist, because the set has no ACLs.
@@ -122,7 +186,11 @@ mkdir .new
 attempts=12
 until
   consul kv delete consulpets/none >/dev/null 2>&1
-  output=$(consul snapshot save .new/snapshot 2>&1)
+  source=$(find_complete_server 2>/dev/null) || source=leader
+
+  # Clients that write can make all servers look incomplete for a moment.
+  [ "$source" != none ] || source=$(sleep 3 && find_complete_server 2>/dev/null) || source=leader
+  output=$(save .new/snapshot 2>&1)
 do
   attempts=$((attempts - 1))
   [ "$attempts" -gt 0 ] || fail "Cannot save a snapshot: $output"
@@ -132,12 +200,15 @@ do
   sleep 10
 done
 chmod 600 .new/snapshot
+name="$SET-$(date -u +%Y%m%dT%H%M%SZ)"
 for file in "$SET"-*.untested.snap; do
   [ ! -f "$file" ] || replace "$file" .new/snapshot
 done
 newest=$(printf '%s\n' "$SET"-*Z.snap | tail -n 1)
 [ ! -f "$newest" ] || mark "$newest" .new/snapshot || true
 mv .new/snapshot "$name.untested.snap"
+[ "$source" != none ] ||
+  fail "The backup is saved, but incomplete: each server lacks config entries that another one has. Run Test-ConsulPetSet"
 output=$(restore "$name.untested.snap" 2>&1) ||
   fail "Cannot restore the snapshot into a temporary server: $output $(grep -m 1 panic: /tmp/server.log || tail -n 1 /tmp/server.log)"
 mv "$name.untested.snap" "$name.snap"

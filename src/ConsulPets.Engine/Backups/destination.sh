@@ -83,12 +83,13 @@ send() {
 }
 
 # enqueue FILE: gives a backup its series, and notes it for the upload. A series has the backups of
-# one life of the data. It ends if the index falls, or if no server is left from the previous backup.
+# one life of the data. It ends with a loss, or if no server is left from the previous backup.
 enqueue() {
   meta=$(gzip -dc "$1" 2>/dev/null | head -c 65536 | tr -d '\0' | grep -m 1 '"Configuration"') || return 0
   index=$(echo "$meta" | sed -E 's/.*"Index":([0-9]+).*/\1/')
   servers=$(echo "$meta" | grep -oE '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}' | tr '\n' '|')
-  read -r series last_index last_servers _ <"$state" || series=""
+  read -r series last_index last_servers last_file <"$state" || series="" last_file=""
+  if [ "$last_file" != "$1" ] && [ -e "$last_file.keep" ]; then series=""; fi
   if [ -z "$series" ] || [ "$index" -lt "$last_index" ] || ! echo "$last_servers" | grep -qE "${servers%|}"; then
     series=$(date -u +%Y%m%d)-$(cut -c 1-8 /proc/sys/kernel/random/uuid)
   fi

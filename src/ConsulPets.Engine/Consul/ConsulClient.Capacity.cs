@@ -123,10 +123,7 @@ internal sealed partial class ConsulClient
 
         // A token without agent:read learns only here that the mesh is off.
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/connect/ca/roots", null, cancellationToken);
-        bool isMeshDisabled =
-            response.Status != 200
-            && GetText(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase);
-        if (response.Status == 404 || isMeshDisabled)
+        if (ReportsMeshOff(response))
         {
             return null;
         }

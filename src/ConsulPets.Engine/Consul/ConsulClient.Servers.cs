@@ -85,6 +85,8 @@ internal sealed partial class ConsulClient
                 : null,
             Start = ParseServerStart(agent),
             TimeSinceLeaderContact = lastContact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(lastContact),
+            IsLeader = agent.Text("Stats", "raft", "state") == "Leader",
+            AppliedIndex = FindRaftStatistic("applied_index"),
             SnapshotIndex = FindRaftStatistic("last_snapshot_index"),
             Settings = FlattenSettings(agent.Find("DebugConfig") ?? default, string.Empty)
                 .DistinctBy(static setting => setting.Key)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -16,14 +15,6 @@ internal sealed partial class ConsulClient
     {
         JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
         return settings.Text("RaftLogStoreConfig", "Backend");
-    }
-
-    /// <summary>Returns whether this server leads, and the index of the newest change in its data.</summary>
-    public async Task<(bool IsLeader, long Index)> ReadRaftStateAsync(CancellationToken cancellationToken)
-    {
-        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
-        _ = long.TryParse(self.Text("Stats", "raft", "applied_index"), CultureInfo.InvariantCulture, out long index);
-        return (self.Text("Stats", "raft", "state") == "Leader", index);
     }
 
     /// <summary>

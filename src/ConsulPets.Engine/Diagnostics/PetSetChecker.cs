@@ -66,6 +66,14 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
         surroundings = surroundings with { Evidence = evidence, Components = await components };
+        if (!Deep && evidence.Loss is null)
+        {
+            surroundings = surroundings with
+            {
+                Entries = await DataSurveyor.SurveyEntriesAsync(cluster, observation, cancellationToken),
+            };
+        }
+
         if (ColdStart || Deep)
         {
             surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(Deep, cancellationToken) };

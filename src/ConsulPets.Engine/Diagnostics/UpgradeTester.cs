@@ -136,10 +136,10 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     private async Task WaitForMigrationAsync(ConsulClient agent, CancellationToken cancellationToken)
     {
-        long previousIndex = -1;
+        long? previousIndex = -1;
         for (int pause = 0; pause < MaxPauses; pause++)
         {
-            long index = (await agent.ReadRaftStateAsync(cancellationToken)).Index;
+            long? index = (await agent.ReadServerAsync(cancellationToken)).AppliedIndex;
             if (index == previousIndex)
             {
                 return;

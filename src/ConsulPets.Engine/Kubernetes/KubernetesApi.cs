@@ -216,10 +216,11 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         string name,
         string? uid,
         CancellationToken cancellationToken,
-        bool keepsDependents = false
+        bool keepsDependents = false,
+        int? graceSeconds = null
     )
     {
-        using StringContent content = CreateDeleteOptions(keepsDependents ? "Orphan" : "Background", uid);
+        using StringContent content = CreateDeleteOptions(keepsDependents ? "Orphan" : "Background", uid, graceSeconds);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Delete,
             resource.Path(namespaceName, name),
@@ -302,7 +303,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             : null;
     }
 
-    private static StringContent CreateDeleteOptions(string propagation, string? uid)
+    private static StringContent CreateDeleteOptions(string propagation, string? uid, int? graceSeconds = null)
     {
         var options = new JsonObject
         {
@@ -313,6 +314,11 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         if (uid is not null)
         {
             options["preconditions"] = new JsonObject { ["uid"] = uid };
+        }
+
+        if (graceSeconds is not null)
+        {
+            options["gracePeriodSeconds"] = graceSeconds;
         }
 
         return new StringContent(options.ToJsonString(), Encoding.UTF8, "application/json");

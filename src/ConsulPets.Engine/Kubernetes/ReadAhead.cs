@@ -20,7 +20,6 @@ internal sealed class ReadHistory
 internal sealed class ReadAhead : IDisposable
 {
     private const int MaxReads = 64;
-    private static readonly TimeSpan MaxResponseAge = TimeSpan.FromSeconds(1);
     private static readonly AsyncLocal<ReadAhead?> Current = new();
 
     private readonly ReadHistory history;
@@ -35,10 +34,7 @@ internal sealed class ReadAhead : IDisposable
         foreach ((object key, Func<CancellationToken, Task<HttpResponseMessage>> send) in history.Reads)
         {
             Task<HttpResponseMessage> response = send(cancellationToken);
-            Task<long> arrival = response.ContinueWith(
-                static _ => Deadline.Clock.GetTimestamp(),
-                TaskScheduler.Default
-            );
+            Task<long> arrival = response.ContinueWith(static _ => Freshness.Now, TaskScheduler.Default);
             earlyReads.Add((key, response, arrival));
         }
     }
@@ -83,8 +79,7 @@ internal sealed class ReadAhead : IDisposable
         }
     }
 
-    private static bool IsTooOld(Task<long> arrival) =>
-        arrival.IsCompleted && Deadline.Clock.GetElapsedTime(arrival.Result) > MaxResponseAge;
+    private static bool IsTooOld(Task<long> arrival) => arrival.IsCompleted && !Freshness.IsFresh(arrival.Result);
 
     private Task<HttpResponseMessage>? TakeEarlyResponse(object target, HttpRequestMessage request, HttpSender send)
     {

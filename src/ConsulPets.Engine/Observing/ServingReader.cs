@@ -25,8 +25,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
             .Pods.Where(pod => lastAttempts.ContainsKey(PodIdentity.FromPod(pod)))
             .ToDictionary(static pod => pod.Uid, pod => lastAttempts[PodIdentity.FromPod(pod)].Reads);
 
-    /// <returns>True if that took so long that the observation is outdated.</returns>
-    public async Task<bool> ProbeAsync(PetSetObservation set, CancellationToken cancellationToken)
+    public async Task ProbeAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DateTimeOffset start = cluster.Clock.GetUtcNow();
         ObservedPod[] pods = [.. set.Pods.Where(pod => pod is { Running: true, Deleting: false } && IsDue(pod, start))];
@@ -37,8 +36,6 @@ internal sealed class ServingReader(ClusterConnection cluster)
         {
             lastAttempts[PodIdentity.FromPod(pod)] = attempt;
         }
-
-        return cluster.Clock.GetUtcNow() - start > SlowResponseTime;
     }
 
     private bool IsDue(ObservedPod pod, DateTimeOffset now)

@@ -263,7 +263,8 @@ internal sealed class OperationLoop(
         }
 
         var view = new OperationView(operation, observation);
-        var precondition = new StopPrecondition(cluster, observer, view, step.Target);
+        string server = view.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target)?.Name ?? step.Target;
+        var precondition = new StopPrecondition(cluster, observer, view, server);
         await rollout.Checks.RunBeforeStepAsync(view, step, cancellationToken);
         OnStep?.Invoke(step);
 

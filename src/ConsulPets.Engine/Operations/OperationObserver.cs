@@ -39,7 +39,7 @@ internal sealed class OperationObserver(
     /// <summary>The operation whose servers are compared. Null for no comparison.</summary>
     private OperationRequest? Operation { get; init; }
 
-    /// <summary>When the latest observation began to read the servers, on <see cref="Deadline.Clock"/>.</summary>
+    /// <summary>When the latest observation began to read the servers, for <see cref="Freshness"/>.</summary>
     public long VotersReadAt { get; private set; }
 
     /// <summary>Null to send no ordinary reads, and to try no writes.</summary>
@@ -89,8 +89,9 @@ internal sealed class OperationObserver(
         Task<bool> comparisonTask = shouldCompare
             ? comparer.CompareAsync(observation.Set, cancellationToken)
             : Task.FromResult(false);
-        bool[] tookLong = await Task.WhenAll(comparisonTask, ProbeAsync(observation, cancellationToken));
-        if (tookLong.Contains(true))
+        long observedAt = Freshness.Now;
+        await Task.WhenAll(comparisonTask, ProbeAsync(observation, cancellationToken));
+        if (await comparisonTask || !Freshness.IsFresh(observedAt))
         {
             (observation, resourceVersion) = await ReadAsync(workload, cancellationToken);
         }
@@ -104,18 +105,17 @@ internal sealed class OperationObserver(
         );
     }
 
-    // Tries reads and writes. Returns true if that took so long that the observation is outdated.
-    private async Task<bool> ProbeAsync(OperationObservation observation, CancellationToken cancellationToken)
+    // Tries reads and writes.
+    private async Task ProbeAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
         if (ServingReader is null)
         {
-            return false;
+            return;
         }
 
-        bool readsTookLong = await ServingReader.ProbeAsync(observation.Set, cancellationToken);
+        await ServingReader.ProbeAsync(observation.Set, cancellationToken);
         var view = new OperationView(Operation!, WithProbeResults(observation));
-        bool writesTookLong = await writeTester.ProbeAsync(view, cancellationToken);
-        return readsTookLong || writesTookLong;
+        await writeTester.ProbeAsync(view, cancellationToken);
     }
 
     private OperationObservation WithProbeResults(OperationObservation observation)
@@ -150,11 +150,11 @@ internal sealed class OperationObserver(
         );
         Task<(OperationObservation, string)> setTask = ReadSetAsync(workload, cancellationToken);
         await ((Task)setTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        long observedAt = Deadline.Clock.GetTimestamp();
+        long observedAt = Freshness.Now;
 
         IReadOnlyDictionary<string, ServerUpdate> updates = await updatesTask;
         (OperationObservation observation, string resourceVersion) = await setTask;
-        if (Deadline.Clock.GetElapsedTime(observedAt) > OperationObservation.MaxAge)
+        if (!Freshness.IsFresh(observedAt))
         {
             (observation, resourceVersion) = await ReadSetAsync(workload, cancellationToken);
         }
@@ -188,7 +188,7 @@ internal sealed class OperationObserver(
             );
         }
 
-        VotersReadAt = Deadline.Clock.GetTimestamp();
+        VotersReadAt = Freshness.Now;
         PetSetObservation set = await ObserveSetAsync(
             currentWorkload,
             ChooseQuestions(currentWorkload),

@@ -33,6 +33,7 @@ internal sealed partial class OperationWriter
     private async Task<bool> DeleteClaimAsync(
         OperationStep step,
         PetSetObservation set,
+        Func<CancellationToken, Task<bool>> canStopServer,
         CancellationToken cancellationToken
     )
     {
@@ -42,6 +43,12 @@ internal sealed partial class OperationWriter
         {
             // Without this dry run, a disruption budget could prevent the restart after the volume is deleted.
             await EvictAsync(server.Name, server.Uid, namespaceName, dryRun: true, cancellationToken);
+        }
+
+        // Nothing can undo this, and the server loses its data when its Pod ends.
+        if (server is not null && !await canStopServer(cancellationToken))
+        {
+            return false;
         }
 
         return await cluster.Api.DeleteAsync(

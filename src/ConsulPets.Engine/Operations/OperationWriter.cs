@@ -104,9 +104,9 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     )
     {
         bool stopsServer = step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace;
-        if (stopsServer && await compactor.CompactAsync(step, observation.Set, cancellationToken))
+        if (stopsServer)
         {
-            return false;
+            await compactor.CompactAsync(step, observation.Set, cancellationToken);
         }
 
         switch (step.Kind)
@@ -131,7 +131,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                     cancellationToken
                 );
             case OperationStepKind.DeleteClaim:
-                return await DeleteClaimAsync(step, observation.Set, cancellationToken);
+                return await DeleteClaimAsync(step, observation.Set, canStopServer, cancellationToken);
             case OperationStepKind.TransferLeadership:
                 await new AnyServerWriter(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
@@ -214,8 +214,8 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                     );
                 }
 
-                bool tookLong = await compactor.CompactAsync(step, observation.Set, cancellationToken);
-                return !tookLong;
+                await compactor.CompactAsync(step, observation.Set, cancellationToken);
+                return true;
             case OperationStepKind.WriteTemplate:
                 bool hasChangedPods = await RecordResourcesAsync(observation, cancellationToken);
                 if (hasChangedPods)

@@ -13,13 +13,11 @@ internal sealed class StopPrecondition(
     string server
 )
 {
-    private static readonly TimeSpan MaxObservationAge = TimeSpan.FromSeconds(2);
-
     private readonly long observedAt = observer.VotersReadAt;
 
     public async Task<bool> HoldsAsync(CancellationToken cancellationToken)
     {
-        if (Deadline.Clock.GetElapsedTime(observedAt) < MaxObservationAge)
+        if (Freshness.IsFresh(observedAt))
         {
             return true;
         }

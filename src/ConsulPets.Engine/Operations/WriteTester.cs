@@ -25,17 +25,14 @@ internal sealed class WriteTester(ClusterConnection cluster)
         return probes;
     }
 
-    /// <returns>True if that took so long that the observation is outdated.</returns>
-    public async Task<bool> ProbeAsync(OperationView view, CancellationToken cancellationToken)
+    public async Task ProbeAsync(OperationView view, CancellationToken cancellationToken)
     {
-        long startedAt = cluster.Clock.GetTimestamp();
         ObservedPod[] podsToProbe = [.. view.Pods.Where(pod => NeedsProbe(view, pod))];
         IEnumerable<ObservedPod> leaders = podsToProbe.Where(view.IsLeader);
         await Task.WhenAll(leaders.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
 
         IEnumerable<ObservedPod> followers = podsToProbe.Where(pod => !view.IsLeader(pod));
         await Task.WhenAll(followers.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
-        return cluster.Clock.GetElapsedTime(startedAt) > OperationObservation.MaxAge;
     }
 
     private async Task ProbeServerAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)

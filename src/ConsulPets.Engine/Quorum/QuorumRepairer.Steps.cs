@@ -75,6 +75,12 @@ internal sealed partial class QuorumRepairer
             case QuorumRepairStep.RestartServer:
                 // An interrupted run can have written only the file.
                 await Data.InstallAsync(observation.Set, observedServer!, cancellationToken);
+                if (await HasServerReturnedAsync(observation.Set, cancellationToken))
+                {
+                    attemptTimes.Remove(server);
+                    return StepResult.Wait("another server has returned");
+                }
+
                 await RestartAsync(observation.Set, server, cancellationToken);
                 break;
             default:
@@ -100,6 +106,32 @@ internal sealed partial class QuorumRepairer
         }
 
         return server.Log is null || server.Log.Value.CompareTo(confirmedLogEnd.Value) >= 0;
+    }
+
+    // A server without a leader can delay an observation by 25 s. These requests are never delayed.
+    private async Task<bool> HasServerReturnedAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (Freshness.IsFresh(observedAt))
+        {
+            return false;
+        }
+
+        string[] survivors = [.. new Survivors(set).ServersWithData.Select(static server => server.Pod)];
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        bool[] answers = await Task.WhenAll(
+            from pod in pods
+            where pod.Running
+            select cluster.ReadOptionalAsync(
+                token => HasReturnedAsync(cluster.Agent(workload, pod), token),
+                cancellationToken
+            )
+        );
+        return answers.Contains(true);
+
+        async Task<bool> HasReturnedAsync(ConsulClient agent, CancellationToken token) =>
+            survivors.Contains(agent.Name)
+                ? await agent.FindLeaderAddressAsync(token) is not null
+                : await agent.ReadRaftAddressesAsync(token) is not [];
     }
 
     private async Task<StepResult> JoinAsync(

@@ -23,8 +23,10 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private readonly TimeProvider clock = cluster.Clock;
     private readonly ServerConfigMaps configuration = new(cluster.Api);
     private readonly SurvivorWatch watch = new(cluster, workload);
+    private readonly BootstrapStopper stopper = new(cluster, workload);
     private readonly Dictionary<string, long> attemptTimes = new(StringComparer.Ordinal);
     private readonly HashSet<string> fixedServers = new(StringComparer.Ordinal);
+    private long observedAt;
     private bool isStarted;
     private bool onlyRejoins;
     private bool isRestarting;
@@ -133,7 +135,10 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         {
             try
             {
-                await runner.RepeatAsync(NextAsync, timeout, null, leaseToken);
+                await stopper.RunDuringAsync(
+                    () => runner.RepeatAsync(NextAsync, timeout, null, leaseToken),
+                    leaseToken
+                );
             }
             finally
             {
@@ -238,6 +243,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
     private async Task<QuorumRepairObservation> ObserveAsync(CancellationToken cancellationToken)
     {
+        observedAt = Freshness.Now;
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(json, workload.Kind) with
         {
@@ -269,7 +275,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             SurvivorIndex = confirmedLogEnd?.Index ?? (serverUnderRepair is null ? null : FindSurvivorIndex(json)),
             HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
-            UnblockedServers = fixedServers,
+            UnblockedServers = [.. fixedServers.Union(stopper.StoppedServers)],
             ServersWithOtherFault = await FindServersWithOtherFaultAsync(set, cancellationToken),
             GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }

@@ -9,12 +9,16 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
 {
     private readonly RestoredTokens tokens = new(cluster, workload);
     private RestoreProgress progress = new() { KnownState = FindRestoreState(workload) };
+    private DataLoss? loss;
 
     /// <summary>Receives the records that are missing after the restore.</summary>
     public Action<string>? OnMissing { get; init; }
 
     /// <summary>The snapshot of the data from before the restore. Null if an earlier run saved it.</summary>
     public ConsulSnapshot? PreviousSnapshot { get; private set; }
+
+    /// <summary>The snapshot of a server that alone had the data from before a loss. Null if there was none.</summary>
+    public ConsulSnapshot? SurvivorSnapshot { get; private set; }
 
     /// <inheritdoc cref="RestoreProgress.Outcome"/>
     public string Outcome =>
@@ -41,6 +45,12 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             cancellationToken
         );
         firstDecision.Refusal?.Throw(Workload.FullName);
+        if (request.Backup is not null && observation.State is null)
+        {
+            DataLoss? currentLoss = await FindLossAsync(observation.Set, cancellationToken);
+            RestoreRules.CheckIsFromBeforeLoss(request, currentLoss, Workload)?.Throw(Workload.FullName);
+        }
+
         if (await new WorkloadWriter(Cluster, Workload).PreviewAsync(cancellationToken) is { } mutation)
         {
             Cluster.OnPlanNote?.Invoke(mutation.Note);
@@ -111,6 +121,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await TestAsync(cancellationToken);
                 break;
             case RestoreStep.Save:
+                await SaveSurvivorAsync(set, cancellationToken);
                 PreviousSnapshot = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(
                     request.PreviousPath,
                     overwrites: false,
@@ -165,6 +176,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 RestoredSet = set;
                 TokenNotes = await tokens.DescribeChangesAsync(leader, cancellationToken);
 
+                await AcceptLossAsync(set, cancellationToken);
+
                 // The restored data can also contain a marker. This write succeeds only if a majority of the servers
                 // has the data.
                 await leader.DeleteKeyAsync(RestoreState.Marker, index: null, cancellationToken);
@@ -175,6 +188,41 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(step), step, null);
+        }
+    }
+
+    private Task<DataLoss?> FindLossAsync(PetSetObservation set, CancellationToken cancellationToken) =>
+        new DataHistoryReader(Cluster, set).FindLossAsync(cancellationToken);
+
+    // The restore overwrites that copy too, and the snapshot of the leader does not have it.
+    private async Task SaveSurvivorAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        loss = await FindLossAsync(set, cancellationToken);
+        if (loss is { Survivors.Count: > 0 })
+        {
+            string path = Path.ChangeExtension(request.PreviousPath, "survivor.snap");
+            var saver = new SnapshotSaver(Cluster, Workload, stale: true);
+            SurvivorSnapshot = await saver.SaveAsync(path, overwrites: false, cancellationToken);
+        }
+    }
+
+    // The claims and the backups still show a loss that this restore has repaired. And the data of a younger cluster
+    // looks like a new start.
+    private async Task AcceptLossAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (loss is not null && !loss.IsRepairedBy(request.Time))
+        {
+            return;
+        }
+
+        DataLoss? handledLoss = await FindLossAsync(set, cancellationToken) ?? loss;
+        if (handledLoss is { Time: not null })
+        {
+            await Cluster.AnnotateAsync(
+                Workload,
+                new() { [DataLoss.AcceptedAnnotation] = handledLoss.FormatAcceptance() },
+                cancellationToken
+            );
         }
     }
 

@@ -10,7 +10,6 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ConsulWriteTimeout = TimeSpan.FromMinutes(15);
 
-    // After a start, a server loads its last Raft snapshot, and applies its log only when it has a leader.
     private bool hasServerWithLoadedData;
 
     /// <summary>
@@ -19,12 +18,14 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     /// <param name="path">The full path of the file.</param>
     public async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, CancellationToken cancellationToken)
     {
-        Task<ConsulClient[]> serversTask = ListServersAsync(cancellationToken);
+        Task<SnapshotSources> sourcesTask = SnapshotSources.FindAsync(cluster, workload, stale, cancellationToken);
         Task mergeCheck = stale
             ? Task.CompletedTask
             : new MergeReader(cluster).EnsureNotMergedAsync(workload, cancellationToken);
-        await Task.WhenAll(serversTask, mergeCheck);
-        ConsulClient[] servers = await serversTask;
+        await Task.WhenAll(sourcesTask, mergeCheck);
+        SnapshotSources sources = await sourcesTask;
+        hasServerWithLoadedData = sources.HasLoadedData;
+        ConsulClient[] servers = [.. sources.Pods.Select(pod => cluster.Agent(workload, pod))];
         int attempts = Math.Max(MinAttempts, servers.Length);
         for (int attempt = 1; ; attempt++)
         {
@@ -35,11 +36,19 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 ConsulSnapshot snapshot = await SnapshotFile.SaveAsync(
                     path,
                     overwrites,
-                    file => ReceiveAsync(server, file, cancellationToken),
+                    file => ReceiveAsync(server, sources.IsStale, file, cancellationToken),
                     cancellationToken
                 );
+                if (sources.MissingData is { } gap)
+                {
+                    cluster.OnWarning?.Invoke(
+                        $"The snapshot is incomplete: {gap}, and no server has all data. See {DataComparison.Runbook}."
+                    );
+                }
+
                 return snapshot with
                 {
+                    MissingData = sources.MissingData,
                     Namespace = workload.Namespace,
                     Context = cluster.Api.Connection.Context,
                     KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
@@ -120,12 +129,17 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         throw CreateNoLeaderError(cause);
     }
 
-    private async Task<long?> ReceiveAsync(ConsulClient server, Stream file, CancellationToken cancellationToken)
+    private async Task<long?> ReceiveAsync(
+        ConsulClient server,
+        bool isStale,
+        Stream file,
+        CancellationToken cancellationToken
+    )
     {
         cluster.OnWaiting?.Invoke($"{server.Name} is preparing the snapshot, and sends it only when it is complete");
         long lastReportTime = Stopwatch.GetTimestamp();
         long? index = await server.SaveSnapshotAsync(
-            stale,
+            isStale,
             file,
             receivedBytes =>
             {
@@ -141,43 +155,5 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         );
         cluster.OnWaiting?.Invoke(FormattableString.Invariant($"verifying {file.Length / 1e6:0.0} MB"));
         return index;
-    }
-
-    /// <summary>Returns the running servers. The leader is first, then the server with the newest data.</summary>
-    private async Task<ConsulClient[]> ListServersAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
-        IEnumerable<ConsulClient> clients = PetSetObserver
-            .OrderForQueries(pods)
-            .Select(pod => cluster.Agent(workload, pod));
-        (ConsulClient Server, bool IsLeader, long Index)[] states = await Task.WhenAll(clients.Select(ReadStateAsync));
-        if (states.Length == 0)
-        {
-            var observation = new PetSetObservation
-            {
-                ObservedAt = default,
-                Workload = workload,
-                Pods = pods,
-            };
-            throw ConsulPreconditions.Check(observation)!.ToException(workload.Name);
-        }
-
-        // Without agent:read, no index is known.
-        hasServerWithLoadedData =
-            states.Any(static state => state.Index > 0) || states.All(static state => state.Index < 0);
-        var newestFirst = states.OrderByDescending(static state => state.Index).ToList();
-        var leaders = newestFirst.Where(static state => state.IsLeader);
-        var followers = newestFirst.Where(static state => !state.IsLeader);
-        return [.. leaders.Concat(followers).Select(static state => state.Server)];
-
-        async Task<(ConsulClient, bool, long)> ReadStateAsync(ConsulClient server)
-        {
-            (bool IsLeader, long Index)? state = await cluster.TryAsync<(bool, long)?>(server.Name, async () =>
-                await server.ReadRaftStateAsync(cancellationToken)
-            );
-
-            // Without an answer, the server is the last choice.
-            return state is null ? (server, false, -1) : (server, state.Value.IsLeader, state.Value.Index);
-        }
     }
 }

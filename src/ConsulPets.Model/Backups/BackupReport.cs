@@ -27,9 +27,15 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
             return null;
         }
 
-        IEnumerable<ConsulBackup> backups = BackupLine()
-            .Matches(message)
-            .Select(line => ParseBackup(line, petSet, message))
+        ConsulBackup[] listedBackups =
+        [
+            .. BackupLine().Matches(message).Select(line => ParseBackup(line, petSet, message)),
+        ];
+        DateTime? firstLoss = listedBackups
+            .Where(static backup => backup.IsLastBeforeLoss)
+            .Min(static backup => (DateTime?)backup.Time);
+        IEnumerable<ConsulBackup> backups = listedBackups
+            .Select(backup => backup with { IsAfterLoss = backup.Time > firstLoss })
             .OrderByDescending(static backup => backup.Time);
         Group problem = result.Groups["problem"];
         var report = new BackupReport([.. backups], problem.Success ? problem.Value : null);

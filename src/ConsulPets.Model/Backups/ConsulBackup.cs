@@ -25,6 +25,9 @@ public sealed partial record ConsulBackup : ClusterObject
     /// <summary>Whether the servers started empty after this backup, so that later ones can lack its data.</summary>
     public bool IsLastBeforeLoss { get; init; }
 
+    /// <summary>Whether it is newer than a backup with <see cref="IsLastBeforeLoss"/>.</summary>
+    public bool IsAfterLoss { get; init; }
+
     /// <summary>Whether the destination has the backup. Null if no run has reported that.</summary>
     public bool? IsUploaded { get; init; }
 

@@ -21,17 +21,7 @@ internal static class StateProjection
         ConsulPetState[] servers = CreateServerStates(observation);
 
         // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
-        HashSet<string> unhealthyServers =
-        [
-            .. servers.Where(static server => server.Healthy is false).Select(static server => server.Name),
-        ];
-        int stoppedVoters = observation
-            .ToRaftPeers()
-            .Count(peer =>
-                peer.IsVoter
-                && observation.Consul!.IsHealthy(peer.NodeId)
-                && unhealthyServers.Contains(peer.Pod ?? peer.Name)
-            );
+        int stoppedVoters = (observation.Consul?.Quorum?.HealthyVoters ?? 0) - Voters.FindCounting(observation).Length;
         return new ConsulPetSetState
         {
             Name = set.Name,

@@ -141,6 +141,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidOperation)]
     DataWouldBeLost,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    DataLost,
+
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     DestinationNotUsable,
 

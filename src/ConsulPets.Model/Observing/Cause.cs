@@ -42,6 +42,7 @@ internal enum CauseKind
     CpuThrottled,
     PodCannotEnd,
     ReportedAsLeaving,
+    DataLost,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>
@@ -83,6 +84,9 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// <summary>Whether Consul's own health report is wrong, so that no other command is safe.</summary>
     public bool HasTwoClusters => Kind is CauseKind.MergedClusters or CauseKind.TwoClusters;
 
+    /// <summary>Whether the set has the wrong data, although Consul can report that it is healthy.</summary>
+    public bool HidesBehindLeader => HasTwoClusters || Kind == CauseKind.DataLost;
+
     /// <summary>What another container in the Pod of a server logs. Only the explanation quotes it.</summary>
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
@@ -114,7 +118,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
         string purpose = "see more";
         if (Fix.MakesChanges)
         {
-            purpose = HasTwoClusters ? "start" : "fix it";
+            purpose = HidesBehindLeader ? "start" : "fix it";
         }
 
         return Advice.Run($"{Remedy} To {purpose}".TrimStart(), Fix.ToCommand(workload));

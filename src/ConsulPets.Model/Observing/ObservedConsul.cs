@@ -77,17 +77,6 @@ internal sealed record ObservedConsul
             ? Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
             : Health.Any(server => server.Id == id && server.Healthy);
 
-    /// <summary>
-    /// Returns whether gossip reports that a server has failed or left. Autopilot follows some seconds later. It counts
-    /// a leaving server as alive.
-    /// </summary>
-    public bool IsLostInGossip(string? id)
-    {
-        ObservedMember[] members = [.. Members.Where(member => id is not null && member.NodeId == id)];
-        return members.Length > 0
-            && members.All(static member => member.Status is ConsulMemberStatus.Failed or ConsulMemberStatus.Left);
-    }
-
     /// <summary>Returns the version that a server reports in gossip. Null if it is unknown.</summary>
     public Version? FindVersion(string? id)
     {

@@ -37,6 +37,11 @@ internal sealed record ObservedServer
     /// </summary>
     public TimeSpan? TimeSinceLeaderContact { get; init; }
 
+    public bool IsLeader { get; init; }
+
+    /// <summary>The index of the newest change in its data.</summary>
+    public long? AppliedIndex { get; init; }
+
     /// <summary>The index of the last entry in its newest snapshot.</summary>
     public long? SnapshotIndex { get; init; }
 
@@ -48,6 +53,10 @@ internal sealed record ObservedServer
     public bool? EncryptsGossip { get; init; }
 
     public ServerStart Start { get; init; } = ServerStart.Unguarded;
+
+    /// <inheritdoc cref="ConsulVersions.DropsWritesAtStart"/>
+    public bool CanHaveDroppedWrites =>
+        !Start.IsGuarded && ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(Member?.Build)?.Number);
 
     public bool HasData => Peers > 0;
 

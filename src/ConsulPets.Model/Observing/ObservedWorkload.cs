@@ -144,6 +144,9 @@ internal sealed record ObservedWorkload
 
     public UpgradeSnapshot? UpgradeSnapshot { get; init; }
 
+    /// <inheritdoc cref="DataLoss.AcceptedAnnotation"/>
+    public DateTimeOffset? AcceptedLoss { get; init; }
+
     /// <summary>The annotation of an unfinished restore.</summary>
     public string? Restore { get; init; }
 

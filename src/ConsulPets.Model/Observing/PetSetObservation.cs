@@ -6,6 +6,9 @@ namespace ConsulPets.Observing;
 /// </summary>
 internal sealed record PetSetObservation
 {
+    /// <summary>How long other work can delay a step before the set must be observed again.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
+
     /// <summary>When the state was read. Rules use it as the current time.</summary>
     public required DateTimeOffset ObservedAt { get; init; }
 
@@ -155,6 +158,9 @@ internal sealed record ObservedClaim(string Name, int? Ordinal, string Phase, bo
 
     /// <summary>The name of its PersistentVolume. Null if it has none yet.</summary>
     public string? Volume { get; init; }
+
+    /// <summary>Whether its volume started empty. A provisioner names such a volume after the claim's UID.</summary>
+    public bool HasNewVolume => !HasSource && Volume is not null && Volume.EndsWith(Uid, StringComparison.Ordinal);
 
     public AgentRecord? AgentRecord { get; init; }
 

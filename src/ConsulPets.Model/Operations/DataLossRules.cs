@@ -151,12 +151,11 @@ internal static class DataLossRules
 
     private static bool OtherSetsKeepQuorum(OperationView view, OperationState state)
     {
-        int otherVoters = (view.Consul?.Peers ?? []).Count(peer =>
-            peer.IsVoter
-            && view.Consul!.IsHealthy(peer.Id)
-            && !state.InitialServers.Contains(peer.Id)
-            && PodNaming.ParseOrdinal(peer.Name, view.Workload.Name) is null
-        );
+        int otherVoters = Voters
+            .FindCounting(view.Set)
+            .Count(peer =>
+                !state.InitialServers.Contains(peer.Id) && PodNaming.ParseOrdinal(peer.Name, view.Workload.Name) is null
+            );
         return otherVoters > 0 && (state.LeavesOnTerminate || otherVoters >= RaftQuorum.Majority(view.Quorum!.Voters));
     }
 

@@ -5,8 +5,6 @@ namespace ConsulPets.Operations;
 /// <summary>Everything that determines the next step of an operation.</summary>
 internal sealed record OperationObservation
 {
-    /// <summary>How long other work can delay a step before the set must be observed again.</summary>
-    public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(500);
     public required PetSetObservation Set { get; init; }
 
     /// <summary>An earlier observation. Both must agree that a server is dead.</summary>

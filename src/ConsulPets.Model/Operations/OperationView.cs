@@ -306,23 +306,11 @@ internal sealed class OperationView
         return canBeVoter ? voters.Length - 1 : voters.Length;
     }
 
-    /// <summary>
-    /// Returns the healthy voters without a server and without Pods that are stopping, which gossip and Autopilot
-    /// notice only later.
-    /// </summary>
+    /// <summary>Returns the other voters that Autopilot reports as healthy, and whose Pods are not stopping.</summary>
     public ObservedPeer[] GetHealthyVotersWithout(ObservedPod server)
     {
-        if (Consul is not { Peers: { } peers } consul)
-        {
-            return [];
-        }
-
-        IEnumerable<ObservedPod> stoppedPods = Set.Pods.Where(pod =>
-            pod.Name == server.Name || pod.Deleting || !pod.Running
-        );
-        IEnumerable<ObservedPod> stoppedNeighbors = NeighborPods.Where(static pod => pod.Deleting || !pod.Running);
-        string?[] stoppedIds = [.. stoppedPods.Select(FindNodeId), .. stoppedNeighbors.Select(FindNeighborId)];
-        return [.. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !stoppedIds.Contains(peer.Id))];
+        string? id = FindNodeId(server);
+        return [.. Voters.FindReportedHealthy(Set).Where(voter => voter.Id != id)];
     }
 
     /// <summary>Returns a step that writes the workload together with the operation's new state.</summary>

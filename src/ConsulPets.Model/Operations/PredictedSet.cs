@@ -258,7 +258,7 @@ internal sealed class PredictedSet
         );
 
         ObservedMember Revive(ObservedMember member) =>
-            consul.IsLostInGossip(member.NodeId) ? member with { Status = ConsulMemberStatus.Alive } : member;
+            Voters.IsLostInGossip(consul, member.NodeId) ? member with { Status = ConsulMemberStatus.Alive } : member;
     }
 
     // The server belongs to another set in the same Consul cluster.

@@ -13,7 +13,7 @@ internal static class StartGuardRules
     public static bool CanChangeWithoutExtraRestart(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        return view.Workload is { DeploymentTool: null, GitOpsController: null }
+        return view.Workload.GitOpsController is null
             && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
             && !OperationContinuation.Continues(fullRollout, view.Observation)
             && view.Pods.All(static pod => pod.Ready)

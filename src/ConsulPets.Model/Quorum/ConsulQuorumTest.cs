@@ -66,7 +66,7 @@ public sealed record ConsulQuorumTest : ClusterObject
         }
 
         var matcher = new ServerMatcher(observation);
-        HashSet<string> healthyIds = GetHealthyVoterIds(observation, matcher);
+        HashSet<string> healthyIds = [.. Observing.Voters.FindCounting(observation).Select(static voter => voter.Id)];
         var quorumBefore = new RaftQuorum(observation.Consul!.Quorum!.Voters, healthyIds.Count);
         var reasons = new List<string> { quorumBefore.Summary };
         var stoppedIds = new HashSet<string>(StringComparer.Ordinal);
@@ -149,22 +149,6 @@ public sealed record ConsulQuorumTest : ClusterObject
                 ToleranceAfter = quorumAfter?.Tolerance,
                 Reasons = reasons,
             };
-    }
-
-    // Gossip notices a stopped Pod some seconds later, and Autopilot later still.
-    private static HashSet<string> GetHealthyVoterIds(PetSetObservation observation, ServerMatcher matcher)
-    {
-        ObservedConsul consul = observation.Consul!;
-        IEnumerable<string?> stoppingIds = observation
-            .Pods.Where(static pod => pod.Deleting || !pod.Running)
-            .Select(pod => matcher.FindMember(pod)?.NodeId);
-        return
-        [
-            .. consul
-                .Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !consul.IsLostInGossip(peer.Id))
-                .Select(static peer => peer.Id)
-                .Except(stoppingIds.OfType<string>()),
-        ];
     }
 
     // A Pod that never ran has no server yet, so nothing is lost. A Pod that runs without a known member could be any

@@ -25,6 +25,9 @@ internal enum QuorumRepairStep
     /// <summary>Restarts the container of the server.</summary>
     RestartServer,
 
+    /// <summary>Deletes the Pod of an empty server that is about to start a new cluster.</summary>
+    StopEmptyServer,
+
     /// <summary>Removes an outdated catalog entry of a running server.</summary>
     DeregisterNode,
 
@@ -52,7 +55,7 @@ internal sealed record QuorumRepairObservation
     /// <summary>Whether this command has saved the data of the survivors.</summary>
     public bool IsSaved { get; init; }
 
-    /// <summary>The servers that could not start because of a <c>peers.json</c>, which is moved now.</summary>
+    /// <summary>The servers that start again, because this command has moved their peers.json or stopped them.</summary>
     public IReadOnlyCollection<string> UnblockedServers { get; init; } = [];
 
     /// <summary>The servers whose logs show that they crash for another reason than a <c>peers.json</c>.</summary>

@@ -55,6 +55,15 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
                 steps.Add(new("restart", RecoveryServer, "as the only voter, with all its data"));
             }
 
+            string[] emptyServers =
+            [
+                .. observation.Set.Servers.Where(static server => !server.HasData).Select(static server => server.Pod),
+            ];
+            if (isMajorityLost && emptyServers.Length > 0)
+            {
+                steps.Add(new("restart", Phrases.List(emptyServers), "only to prevent a second cluster"));
+            }
+
             string[] crashingPods =
             [
                 .. observation

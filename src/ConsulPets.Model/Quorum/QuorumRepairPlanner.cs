@@ -253,8 +253,7 @@ internal static class QuorumRepairPlanner
             $"'{set.Workload.Name}' has a leader, but not the data of the surviving server. "
                 + Invariant($"The log of {leader.Pod} ends at index {log.Index}, and the survivor's ended at {index}. ")
                 + "Probably, empty servers have started a new cluster.",
-            $"Restart no server, and follow \"If empty servers have started a new cluster\" in {Runbook}. "
-                + endRepair.Format(set.Workload.Scope)
+            $"Restart no server, and follow {DataLossAdvice.Runbook}. " + endRepair.Format(set.Workload.Scope)
         );
     }
 

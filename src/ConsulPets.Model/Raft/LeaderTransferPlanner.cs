@@ -232,6 +232,6 @@ internal static class LeaderTransferPlanner
         bool isAlive = consul.Members.Any(member =>
             member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive
         );
-        return isAlive ? null : "it is not alive in gossip";
+        return isAlive ? Voters.FindDoubt(observation, peer) : "it is not alive in gossip";
     }
 }

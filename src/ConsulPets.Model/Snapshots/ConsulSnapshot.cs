@@ -56,6 +56,9 @@ public sealed record ConsulSnapshot : ClusterObject
     /// <summary>Why the file is not valid. Null if it is.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>What the snapshot is known to lack, because no server had all data when it was just saved.</summary>
+    public string? MissingData { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => Path;
 }

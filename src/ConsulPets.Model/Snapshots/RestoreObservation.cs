@@ -4,7 +4,7 @@ namespace ConsulPets.Snapshots;
 
 /// <param name="Path">The full path of the snapshot file.</param>
 /// <param name="PreviousPath">The full path of the file for the current data.</param>
-/// <param name="Force">Whether the snapshot can be from another datacenter.</param>
+/// <param name="Force">Whether the snapshot can be from another datacenter, or from after a loss.</param>
 internal sealed record RestoreRequest(
     string Path,
     SnapshotContent Snapshot,
@@ -13,6 +13,12 @@ internal sealed record RestoreRequest(
     bool SkipTest
 )
 {
+    /// <summary>The backup that the file is a copy of. Null if the user has specified a file.</summary>
+    public ConsulBackup? Backup { get; init; }
+
+    /// <summary>When the snapshot was taken. Null if unknown.</summary>
+    public DateTimeOffset? Time => Backup is null ? Snapshot.Time : Backup.Time;
+
     /// <summary>Identifies this run of the command.</summary>
     public string Run { get; init; } = Guid.NewGuid().ToString("n");
 

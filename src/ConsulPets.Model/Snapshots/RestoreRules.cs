@@ -16,6 +16,18 @@ internal static class RestoreRules
         bool force
     ) => CheckFile(snapshot, file, set, force) ?? ConsulPreconditions.Check(set) ?? CheckStable(set);
 
+    /// <summary>Refuses a backup of the empty servers, which the newest tested backup is after a loss.</summary>
+    public static PlanRefusal? CheckIsFromBeforeLoss(RestoreRequest request, DataLoss? loss, ObservedWorkload workload)
+    {
+        bool isOwnBackup = request.Backup?.PetSet == workload.Name && request.Backup.Namespace == workload.Namespace;
+        if (loss is null || request.Force || !isOwnBackup || !(request.Time >= loss.Time))
+        {
+            return null;
+        }
+
+        return loss.ToRefusal(workload, $"'{request.File}' is from after a loss, so restoring it needs -Force.");
+    }
+
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
     public static PlanRefusal RefuseInvalidFile(string message) =>
         new(

@@ -37,6 +37,7 @@ public sealed class MoveScenario
         shell.Ok(blocks[3]);
         Assert.Equal("The new servers lack keys or tokens.", shell.Run(blocks[5]).ErrorId);
         shell.Ok(blocks[4]);
+        shell.AssertNoLoss(location: "@new");
         Assert.Equal("before", target.Consul("consul-0", "kv", "get", $"-token={token}", "story"));
         Assert.True(source.GossipKey("consul") == target.GossipKey("consul"));
         Assert.Equal(source.Api.Secret("consul-ca", "ca.crt"), target.Api.Secret("consul-ca", "ca.crt"));

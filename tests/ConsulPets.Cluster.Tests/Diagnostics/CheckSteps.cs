@@ -70,6 +70,11 @@ internal static class CheckSteps
         );
     }
 
+    public static void AssertNoLoss(this Shell shell, string set = "consul", string location = "@kube") =>
+        shell.None(
+            $"Test-ConsulPetSet {set} {location} | Where-Object {{ $_.Name -eq 'Data' -and $_.Result -eq 'Failed' }}"
+        );
+
     public static bool PassesQuietly(this Shell shell) =>
         (bool)shell.One("Test-ConsulPetSet consul @kube -Quiet").BaseObject;
 }

@@ -63,6 +63,36 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         data.AssertOnEveryServer();
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Plain_check_finds_a_missing_intention_and_copies_come_from_a_complete_server(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "incomplete");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap(
+            "consul",
+            ShortTimersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate")
+                + $" -Secure {BrokenStartGuardParameter}"
+        );
+        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Data").Text("Result"));
+        string server = shell.LastFollower();
+        DropIntention(ns, shell, server, "db");
+        string id = shell.One($"Get-ConsulRaftPeer consul @kube | Where-Object Pod -eq {server}").Text("NodeId");
+        ns.Api.PostConsul(shell.Leader(), $"operator/raft/transfer-leader?id={id}", string.Empty);
+        Assert.Equal(server, shell.WaitUntilStable().Text("Leader"));
+
+        Assert.False(shell.PassesQuietly());
+        string[] sources =
+        [
+            "Get-ConsulPetSet consul @kube",
+            "Enable-ConsulBackup consul @kube -StorageSize 1Gi -RunNow",
+        ];
+        Assert.All(sources.Index(), source =>
+        {
+            shell.Ok($"$file = {source.Item} | Save-ConsulSnapshot -Path '{ns.Folder}/{source.Index}.snap'");
+            shell.One("$file | Compare-ConsulSnapshot -PetSet consul @kube | Where-Object Kind -eq Intention");
+        });
+    }
+
     // Raft refuses a snapshot until a write follows the last change of its members.
     internal static void TakeSnapshot(TestNamespace ns, string server)
     {

@@ -70,6 +70,20 @@ public sealed class GuardScriptScenario
         Assert.Contains("watch_bootstrap", ScriptOf(ns.Api.Get("pods", "consul-0")), StringComparison.Ordinal);
     }
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Update_of_a_Helm_release_also_renews_the_script(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "renewchart");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        shell.Set("earlier", ReadRecordedScript("0.10"));
+        shell.Ok($"Update-ConsulPetSet consul-server @kube -StartGuard -Annotation @{{ '{Annotation}' = $earlier }}");
+
+        string plan = shell.Show("Update-ConsulPetSet consul-server @kube -Label @{ team = 'a' } -WhatIf");
+
+        Assert.Contains("start guard changes", plan, StringComparison.Ordinal);
+    }
+
     private static void AssertScriptStays(ClusterKind cluster, string earlierScript)
     {
         using var ns = new TestNamespace(cluster, "oldguard");

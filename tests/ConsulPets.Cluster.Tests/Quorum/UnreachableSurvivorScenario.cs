@@ -1,3 +1,5 @@
+using System.Management.Automation;
+
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>Two servers return empty while they cannot ask the third one for its data.</summary>
@@ -31,11 +33,73 @@ public sealed class UnreachableSurvivorScenario
         Wait.Until(() => ns.Api.TryPutKey("consul-0", "new"), "the survivor does not follow");
 
         Assert.Equal("ServerDataDiffers", shell.Run($"{repair} @kube").ErrorId);
-        Assert.Contains("precious", ns.Consul("consul-0", "kv", "export", "-stale"), StringComparison.Ordinal);
         string snapshot = Assert.Single(Directory.GetFiles(folder.Path, "*.snap"));
         shell.Ok($"Restore-ConsulSnapshot '{snapshot}' consul @kube -PreviousPath '{folder.Path}'");
         new Kubectl(ns).Run("annotate statefulset consul consulpets.io/quorum-repair-");
         Assert.Equal("200", shell.One("Get-ConsulKey precious @kube").Text("Value"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public async Task Repair_keeps_unguarded_servers_from_starting_a_new_cluster(ClusterKind cluster)
+    {
+        string outgoingRule = Rule.Replace("INPUT", "OUTPUT", StringComparison.Ordinal);
+        using var ns = new TestNamespace(cluster, "stopblind");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        ns.BootstrapWithoutGuard(shell, ShortTimers);
+        var data = new UserData(ns);
+        LoseTwoServers(ns, shell);
+        ns.RunIptables("consul-0", $"-I {outgoingRule}");
+        Dictionary<string, string> uids = ns.Api.PodUids();
+
+        Task<ShellResult> repair = Task.Run(() => shell.Run($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'"));
+        Wait.Until(() => repair.IsCompleted || ns.ReplacedPods(uids).Count() == 2, "the empty servers do not stop");
+        ns.RunIptables("consul-0", $"-D {Rule}");
+        ns.RunIptables("consul-0", $"-D {outgoingRule}");
+
+        Assert.Empty((await repair).Errors);
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Overwritten_survivor_is_found_and_the_runbook_brings_its_data_back(ClusterKind cluster) =>
+        AssertSurvivorIsRescued(cluster, ShortTimers);
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Overwritten_survivor_is_also_found_without_a_mesh(ClusterKind cluster) =>
+        AssertSurvivorIsRescued(cluster, NoLossScenario.WithoutMesh);
+
+    private static void AssertSurvivorIsRescued(ClusterKind cluster, string parameters)
+    {
+        using var ns = new TestNamespace(cluster, "survivor");
+        using Shell shell = ns.OperatorShell();
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
+        shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
+        ns.BootstrapWithoutGuard(shell, parameters);
+        shell.Ok(WriteKeys);
+        LoseTwoServers(ns, shell);
+        Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");
+        ns.RunIptables("consul-0", $"-D {Rule}");
+        shell.WaitUntilStable();
+
+        IReadOnlyList<PSObject> checks = shell.Ok("Test-ConsulPetSet consul -Deep").Output;
+        Assert.Contains("only in the memory of consul-0", checks[0].Text("Detail"), StringComparison.Ordinal);
+        Assert.DoesNotContain(checks, static check => check.Text("Fix").StartsWith("Res", StringComparison.Ordinal));
+        Assert.Equal("DataLost", shell.Run("Repair-ConsulQuorum consul").ErrorId);
+        Assert.Equal("DataLost", shell.Run("Restart-ConsulPet consul-0").ErrorId);
+        shell.Ok(
+            RunbookScenario
+                .Blocks("lost-data.md")
+                .Single(static block => block.Contains("-Stale", StringComparison.Ordinal))
+        );
+
+        Assert.All(UserData.CurrentServers(ns), server =>
+            Assert.Equal("200", ns.Consul(server, "kv", "get", "-stale", "precious"))
+        );
+        shell.AssertNoLoss();
     }
 
     private static void AssertEmptyServersStop(ClusterKind cluster, string settings)

@@ -117,20 +117,22 @@ public class SurroundingsTests : FakeClusterTest
     [Theory]
     [InlineData(3)]
     [InlineData(30)]
-    public async Task Surroundings_need_only_five_more_requests_for_each_server(int replicas)
+    public async Task Surroundings_need_only_eight_more_requests_for_each_server(int replicas)
     {
         await UseNewClusterAsync(replicas);
         PetSetObservation observation = await Lab.ObserveAsync();
         int before = Lab.Server.Requests.Count;
-        await new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token);
+        var reader = new DiagnosisReader(Lab.Cluster, observation);
+        await reader.ReadSurroundingsAsync(Token);
+        await reader.DiagnoseAsync(Token);
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration,
         // and revisions. The mesh CA and the Services need two requests each. Each server gets one for df, three
-        // ordinary reads, and one for its log. If a response takes more than half a second, the route to the Pod is
-        // tested with a request for the leader.
+        // ordinary reads, one for its log, and three for the origin of its data. The backups need two more. If a
+        // response takes more than half a second, the route to the Pod is tested with a request for the leader.
         IEnumerable<FakeRequest> sent = Lab.Server.Requests.Skip(before);
         Assert.Equal(
-            15 + (5 * replicas),
+            17 + (8 * replicas),
             sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal))
         );
     }

@@ -90,7 +90,7 @@ public class OperationObserverTests : FakeClusterTest
     }
 
     [Theory]
-    [InlineData("POST", ".*/pods", 1, true)]
+    [InlineData("POST", ".*/pods", 0, true)]
     [InlineData("POST", ".*/pods", 3, false)]
     [InlineData("GET", ".*/persistentvolumeclaims", 3, false)]
     public async Task Voters_are_read_again_before_a_stop_if_a_part_of_the_observation_was_slow(

@@ -407,7 +407,7 @@ public class ConsulChecksTests
             CheckInput around = CheckInput.Of(observation);
             IReadOnlyList<ConsulPetSetCheck> checks = around.Run();
             Assert.Equal(
-                ["ColdStart", "Data", "Applications", "Mesh"],
+                ["Data", "ColdStart", "Applications", "Mesh"],
                 PetSetChecks.Names.Except(checks.Select(static check => check.Name))
             );
             Assert.All(checks, static check => Assert.NotEmpty(check.Detail));

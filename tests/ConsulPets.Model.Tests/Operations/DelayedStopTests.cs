@@ -35,7 +35,9 @@ public sealed class DelayedStopTests
 
     [Fact]
     public void Stop_is_canceled_if_only_the_readiness_probe_of_another_voter_fails() =>
-        Assert.False(AllowsStop(Set.Pod("consul-1", static pod => pod with { Ready = false })));
+        Assert.False(
+            AllowsStop(Set.Pod("consul-1", static pod => pod with { Ready = false, ReadyChanged = Given.Now }))
+        );
 
     [Fact]
     public void Stop_continues_if_another_voter_was_already_unready()

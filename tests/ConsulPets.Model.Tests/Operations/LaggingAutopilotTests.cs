@@ -10,6 +10,7 @@ public sealed class LaggingAutopilotTests : RestartTest
 
     [Theory]
     [InlineData(ConsulMemberStatus.Failed)]
+    [InlineData(ConsulMemberStatus.Leaving)]
     [InlineData(ConsulMemberStatus.Left)]
     public void Restart_waits_if_quorum_needs_the_voter(ConsulMemberStatus status)
     {
@@ -17,6 +18,18 @@ public sealed class LaggingAutopilotTests : RestartTest
 
         Assert.Equal(PreconditionKind.Quorum, decision.Precondition);
         Assert.Contains("consul-1 is not alive in gossip", decision.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(60, false)]
+    public void Restart_waits_for_Autopilot_after_a_probe_of_a_needed_voter_has_failed(int secondsAgo, bool waits)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Ready = false, ReadyChanged = Given.Now.AddSeconds(-secondsAgo) });
+
+        Assert.Equal(waits, DecideRestart(set).Precondition == PreconditionKind.Quorum);
     }
 
     [Fact]
@@ -39,7 +52,7 @@ public sealed class LaggingAutopilotTests : RestartTest
 
     [Fact]
     public void Voter_that_gossip_does_not_list_is_not_lost() =>
-        Assert.False(Given.Healthy().Consul!.IsLostInGossip("unlisted"));
+        Assert.False(Voters.IsLostInGossip(Given.Healthy().Consul!, "unlisted"));
 
     [Fact]
     public void Server_without_a_vote_can_restart()

@@ -18,8 +18,8 @@ public class ServiceMembershipTests
     }
 
     [Theory]
-    [InlineData(600, null)]
-    [InlineData(700, OperationStepKind.RestartInPlace)]
+    [InlineData(100, null)]
+    [InlineData(200, OperationStepKind.RestartInPlace)]
     [InlineData(2000, OperationStepKind.RestartInPlace)]
     internal void Server_stops_only_after_the_nodes_have_had_time_to_notice(int milliseconds, OperationStepKind? next)
     {

@@ -7,18 +7,17 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <content>What the causes need. No request fails the command, or delays it for long.</content>
 internal sealed partial class DiagnosisReader
 {
-    /// <summary>
-    /// Returns the observation with its cause and what each server reports itself, and the evidence. A healthy set
-    /// needs no request.
-    /// </summary>
+    /// <summary>Returns the observation with its cause and what each server reports itself, and the evidence.</summary>
     public async Task<(PetSetObservation Set, Evidence Evidence)> DiagnoseAsync(CancellationToken cancellationToken)
     {
+        Task<DataLoss?> lossTask = FindLossAsync(cancellationToken);
         var evidence = new Evidence
         {
             Catalogs = await ReadOrEmptyAsync(
                 timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken),
                 cancellationToken
             ),
+            Loss = await lossTask,
         };
         if (!Causes.HasSymptoms(set))
         {
@@ -56,6 +55,9 @@ internal sealed partial class DiagnosisReader
 
         return (observation with { Cause = Causes.Find(observation, evidence) }, evidence);
     }
+
+    private Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
+        loss ??= new DataHistoryReader(cluster, set).FindLossAsync(cancellationToken);
 
     private async Task<Evidence> AddSymptomsAsync(Evidence evidence, CancellationToken cancellationToken)
     {

@@ -27,6 +27,7 @@ internal static class ObjectNormalizer
         UnfinishedOperation.RepairAnnotation,
         UnfinishedOperation.GuardedRepairAnnotation,
         UnfinishedOperation.RepairIndexAnnotation,
+        DataLoss.AcceptedAnnotation,
         TemporarySelector.Annotation,
     ];
 

@@ -1,15 +1,16 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Compares every kind of data of the healthy servers, once.</summary>
-internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation set)
+/// <summary>Compares the data of the healthy servers, once.</summary>
+/// <param name="isPatient">Whether to wait for a server that is behind, or that has little free memory.</param>
+internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation set, bool isPatient = true)
 {
     private readonly DataBatchReader batchReader = new(
         cluster,
         set,
-        new LargeReader(cluster, set) { WaitsForMemory = true }
+        new LargeReader(cluster, set) { WaitsForMemory = isPatient }
     )
     {
-        CatchUpTimeout = TimeSpan.FromSeconds(30),
+        CatchUpTimeout = TimeSpan.FromSeconds(isPatient ? 30 : 3),
         MinReads = 3,
     };
     private readonly List<string> omissions = [];
@@ -17,14 +18,35 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     private int omittedKeyCount;
 
     /// <summary>Returns the result. A difference counts also if a later list cannot be read.</summary>
-    public async Task<DataSurvey> SurveyAsync(CancellationToken cancellationToken)
+    public Task<DataSurvey> SurveyAsync(CancellationToken cancellationToken) =>
+        RunAsync(CompareAllAsync, cancellationToken);
+
+    /// <summary>Compares only the config entries that Consul can drop at its start.</summary>
+    /// <returns>Null if no server can have dropped one, or if there is no second server to compare it with.</returns>
+    public static async Task<DataSurvey?> SurveyEntriesAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
+    {
+        bool canLackEntries = set.CanDropWrites && set.Servers.Any(static server => !server.Start.IsGuarded);
+        if (!canLackEntries || ReadOrder.GetHealthyPods(set).Length < 2)
+        {
+            return null;
+        }
+
+        var surveyor = new DataSurveyor(cluster, set, isPatient: false);
+        return await surveyor.RunAsync(surveyor.CompareEntriesAsync, cancellationToken);
+    }
+
+    private async Task<DataSurvey> RunAsync(Func<CancellationToken, Task> compare, CancellationToken cancellationToken)
     {
         ObservedFailure? failure = null;
         try
         {
             if (batchReader.Pods.Length >= 2)
             {
-                await CompareAsync(cancellationToken);
+                await compare(cancellationToken);
             }
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -52,10 +74,9 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         };
     }
 
-    private async Task CompareAsync(CancellationToken cancellationToken)
+    private async Task StartAsync(CancellationToken cancellationToken)
     {
         ReadAhead.DiscardPrefetchedResponses();
-        long startedAt = cluster.Clock.GetTimestamp();
         if (await batchReader.CanBeFilteredAsync(cancellationToken))
         {
             throw new ConsulPetsException(
@@ -68,6 +89,19 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
 
         await batchReader.StartAsync(cancellationToken);
         stores = await Task.WhenAll(batchReader.Agents.Select(agent => agent.ReadStoreAsync(cancellationToken)));
+    }
+
+    private async Task CompareEntriesAsync(CancellationToken cancellationToken)
+    {
+        await StartAsync(cancellationToken);
+        ReadSize size = batchReader.EstimateSize(DataKinds.AllEntries);
+        await batchReader.CompareAsync(DataKinds.DroppableEntries, size, cancellationToken);
+    }
+
+    private async Task CompareAllAsync(CancellationToken cancellationToken)
+    {
+        long startedAt = cluster.Clock.GetTimestamp();
+        await StartAsync(cancellationToken);
         await batchReader.CompareCatalogAsync(DataKinds.ServicesAndChecks, [DataKinds.AllEntries], cancellationToken);
         foreach (DataList list in DataKinds.GetOtherLists(stores, batchReader.OldestVersion))
         {

@@ -57,6 +57,7 @@ internal sealed class RolloutChecks(
             CheckPendingSettingsAsync,
             _ => Task.FromResult(RolloutRules.CheckUnfinishedProtection(view)),
             CheckMergedClustersAsync,
+            CheckSurvivorsAsync,
             CheckRestartHelpsAsync,
             CheckRollbackAsync,
             CheckCertificateAsync,
@@ -85,7 +86,7 @@ internal sealed class RolloutChecks(
     // These checks send no large read, and need no result of another check, so they run first and together. Their
     // findings and errors keep the order above.
     private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> IndependentChecks =>
-        [CheckCertificateAsync, CheckFilesAsync, CheckCatchUpRisksAsync, CheckPlanAsync];
+        [CheckSurvivorsAsync, CheckCertificateAsync, CheckFilesAsync, CheckCatchUpRisksAsync, CheckPlanAsync];
 
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
     /// <exception cref="ConsulPetsException">The first refusal.</exception>
@@ -209,6 +210,19 @@ internal sealed class RolloutChecks(
     {
         await new MergeReader(cluster).EnsureNotMergedAsync(view.Set, cancellationToken);
         return RolloutFinding.None;
+    }
+
+    private async Task<RolloutFinding> CheckSurvivorsAsync(CancellationToken cancellationToken)
+    {
+        if (view.Operation.Waivers.DifferentData || UpdateWithoutRestart.CanUpdateAllServers(view))
+        {
+            return RolloutFinding.None;
+        }
+
+        DataLoss? loss = await new DataHistoryReader(cluster, view.Set).FindLossWithSurvivorsAsync(cancellationToken);
+        return loss is not null && loss.Survivors.Any(view.Operation.Includes)
+            ? RolloutFinding.Refuse(loss.ToRefusal(view.Workload, "Without -Force, no command stops the last copy."))
+            : RolloutFinding.None;
     }
 
     private async Task<RolloutFinding> CheckRestartHelpsAsync(CancellationToken cancellationToken)

@@ -9,9 +9,6 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="force">Whether the user specified -Force. <see cref="Waivers"/> says what it skips.</param>
 internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 {
-    // A script confirms at once. A person takes longer, and then anything can have changed.
-    private static readonly TimeSpan MaxPlanAge = TimeSpan.FromSeconds(3);
-
     private readonly FindingReporter reporter = new(cluster);
 
     /// <summary>Saves the snapshot before the version changes. Null for no snapshot.</summary>
@@ -37,7 +34,9 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         request = request with { Waivers = Waivers.Create(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
         bool addsGuard =
-            change.HasGuard is null && !workload.HasStartGuard && ExpectedObjects.IsFromParameters(workload);
+            change.HasGuard is null
+            && workload is { HasStartGuard: false, DeploymentTool: null }
+            && ExpectedObjects.IsFromParameters(workload);
         bool renewsGuard = workload.HasStartGuard && StartGuard.IsOutdated(rollout.Template!.Template);
         if (!(addsGuard || renewsGuard) || !StartGuardRules.CanChangeWithoutExtraRestart(rollout.View))
         {
@@ -103,7 +102,9 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     public async Task<PreparedRollout> RefreshAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
         ObservedWorkload workload = rollout.Workload;
-        bool isFresh = cluster.Clock.GetElapsedTime(rollout.PreparedAt) < MaxPlanAge;
+
+        // A script confirms at once. A person takes longer, and then anything can have changed.
+        bool isFresh = Freshness.IsFresh(rollout.PreparedAt);
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(workloadJson, workload.Kind) with
         {
@@ -203,6 +204,6 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
                 ?.Throw(workload.FullName);
         }
 
-        return new PreparedRollout(subject, checks, findings, inPlace, comparer, cluster.Clock.GetTimestamp());
+        return new PreparedRollout(subject, checks, findings, inPlace, comparer, Freshness.Now);
     }
 }

@@ -107,7 +107,8 @@ internal static class Causes
         Cause? cause = Rules.Select(rule => rule(clues)).FirstOrDefault(static cause => cause is not null);
         if (cause is null)
         {
-            return null;
+            // A restore needs healthy servers, so each other cause comes first.
+            return evidence.Loss?.ToCause(set.Workload);
         }
 
         cause = StartCauses.Explain(clues, cause);

@@ -22,6 +22,9 @@ internal sealed record Evidence
 
     public IReadOnlyList<CatalogCopy> Catalogs { get; init; } = [];
 
+    /// <summary>Read for each set with a leader, because such a set looks healthy.</summary>
+    public DataLoss? Loss { get; init; }
+
     public IReadOnlyList<ObservedDisk> Disks { get; init; } = [];
 
     public ObservedLimits Limits { get; init; } = new();

@@ -154,14 +154,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     // A restart for an unknown cause is a guess, so the other voters must be a healthy quorum.
     private bool HasQuorumWithout(ObservedPod pod)
     {
-        if (Observation.Consul is not { Quorum: { Voters: > 1 } quorum, Peers: { } peers } consul)
+        if (Observation.Consul?.Quorum is not { Voters: > 1 } quorum)
         {
             return true;
         }
 
-        int otherHealthyVoters = peers.Count(peer =>
-            peer.IsVoter && peer.Id != Matcher.FindRaftId(pod) && consul.IsHealthy(peer.Id)
-        );
+        int otherHealthyVoters = Voters.FindCounting(Observation).Count(peer => peer.Id != Matcher.FindRaftId(pod));
         return otherHealthyVoters >= quorum.Required;
     }
 

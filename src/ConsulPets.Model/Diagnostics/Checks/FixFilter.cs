@@ -15,6 +15,7 @@ internal sealed class FixFilter(CheckSubject subject)
     {
         Func<CheckVerdict, CheckVerdict?>[] rules =
         [
+            candidate => WithholdBesideLastCopy(checkName, candidate),
             candidate => WithholdIfCauseComesFirst(checkName, isSymptom, candidate),
             candidate => WithholdRestartOfOtherServers(checkName, candidate),
             WithholdWaitWithoutProgress,
@@ -49,10 +50,18 @@ internal sealed class FixFilter(CheckSubject subject)
             WithheldFixReason = $"{verdict.Fix!.ToCommandText(set.Workload)} is not suggested, because {reason}",
         };
 
+    private CheckVerdict? WithholdBesideLastCopy(string checkName, CheckVerdict verdict) =>
+        subject.Surroundings.Evidence.Loss is { Survivors.Count: > 0 }
+        && checkName != DataCheck.Name
+        && verdict.Fix!.MakesChanges
+            ? Withhold(verdict, "the last copy of the data must be saved first")
+            : null;
+
     // The symptoms of a cause keep their results, and suggest nothing. An unknown cause explains nothing.
     private CheckVerdict? WithholdIfCauseComesFirst(string checkName, bool isSymptom, CheckVerdict verdict)
     {
-        if (set.Cause is not { } cause || checkName == cause.Check)
+        bool reportsLoss = checkName == DataCheck.Name && subject.Surroundings.Evidence.Loss is not null;
+        if (set.Cause is not { } cause || checkName == cause.Check || reportsLoss)
         {
             return null;
         }
@@ -62,6 +71,7 @@ internal sealed class FixFilter(CheckSubject subject)
         bool isExplained = cause switch
         {
             { HasTwoClusters: true } => true,
+            { Kind: CauseKind.DataLost } => false,
             { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } } => false,
             _ when checkName == "Operation" => cause.NeedsRevertAtSource || cause.Fix is not (null or Suggestion.Show),
             _ => isSymptom && concernsSameServers,

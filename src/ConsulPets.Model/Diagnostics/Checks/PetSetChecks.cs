@@ -50,6 +50,7 @@ internal static class PetSetChecks
         // 'Serving' quotes the errors of a peering without its reason.
         new("Peerings", PeeringsCheck.Run, ApplicationsFail - 1),
         new(ComponentsCheck.Name, ComponentsCheck.Run, ApplicationsFail + 6),
+        new(DataCheck.Name, DataCheck.Run, DataAtRisk, GetRequiredData: DataCheck.FindSubject),
         // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown,
         // which fails a gate.
         new(
@@ -57,12 +58,6 @@ internal static class PetSetChecks
             static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
             BreaksLater + 3,
             GetRequiredData: static surroundings => surroundings.ColdStart
-        ),
-        new(
-            DataCheck.Name,
-            static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data),
-            DataAtRisk,
-            GetRequiredData: static surroundings => surroundings.Deep
         ),
         new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, GetRequiredData: static surroundings =>
             surroundings.Deep
@@ -76,8 +71,8 @@ internal static class PetSetChecks
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
     /// <summary>
-    /// Returns one result per check: first the cause, then an unfinished operation, then Failed, Unknown, Warning,
-    /// Passed, and Skipped.
+    /// Returns one result per check: first lost data, then the cause, then an unfinished operation, then Failed,
+    /// Unknown, Warning, Passed, and Skipped.
     /// </summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(
         PetSetObservation observation,
@@ -108,7 +103,8 @@ internal static class PetSetChecks
         }
 
         IEnumerable<(Check, CheckVerdict)> sortedResults = results
-            .OrderBy(result => RankByResult(result.Check.Name, result.Verdict, observation))
+            .OrderByDescending(result => result.Check.Name == DataCheck.Name && surroundings.Evidence.Loss is not null)
+            .ThenBy(result => RankByResult(result.Check.Name, result.Verdict, observation))
             .ThenBy(static result => RankByHarm(result.Check, result.Verdict));
         var filter = new FixFilter(subject);
         var filteredResults = new List<(string Name, CheckVerdict Verdict)>();

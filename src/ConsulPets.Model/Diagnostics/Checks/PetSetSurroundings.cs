@@ -36,6 +36,9 @@ internal sealed record PetSetSurroundings
     /// <summary>Null unless the user asks for the check 'ColdStart'.</summary>
     public ObservedStart? ColdStart { get; init; }
 
+    /// <summary>The comparison of the config entries. Null with -Deep, or if no server can have dropped one.</summary>
+    public DataSurvey? Entries { get; init; }
+
     /// <summary>Null without -Deep.</summary>
     public ObservedDeep? Deep { get; init; }
 

@@ -62,21 +62,17 @@ internal static class PodChecks
             );
         }
 
-        string? dataRiskNote = DescribeUnguardedRestarts(subject);
         ObservedPod? restartingPod = pods.FirstOrDefault(pod => RestartsTooOften(pod, subject.Observation.ObservedAt));
         if (restartingPod is not null)
         {
             return CheckVerdict.Warning(
-                $"{restartingPod.Name} restarted {CountUnplannedRestarts(restartingPod)} times.{dataRiskNote}",
+                $"{restartingPod.Name} restarted {CountUnplannedRestarts(restartingPod)} times.",
                 SuggestLogs(workload, restartingPod),
                 restartingPod.Name
             );
         }
 
-        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{dataRiskNote}") with
-        {
-            IsNotable = dataRiskNote is not null,
-        };
+        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
     }
 
     private static bool RestartsTooOften(ObservedPod pod, DateTimeOffset now)
@@ -90,33 +86,6 @@ internal static class PodChecks
     {
         int expectedRestarts = pod.LastInPlaceRestart is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
         return pod.Restarts - expectedRestarts;
-    }
-
-    // A command compares the servers that it restarts in place. After a crash, nothing has done that.
-    private static string? DescribeUnguardedRestarts(CheckSubject subject)
-    {
-        IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Items;
-        string[] servers =
-        [
-            .. from pod in subject.Observation.Pods
-            where CountUnplannedRestarts(pod) > 0
-            where !subject.Observation.Servers.Any(server => server.Pod == pod.Name && server.Start.IsGuarded)
-            select pod.Name,
-        ];
-        if (
-            servers.Length == 0
-            || subject.Surroundings.Deep is not null
-            || !subject.Observation.CanDropWrites
-            || !loads.Any(static load => load.HasMeshData)
-        )
-        {
-            return null;
-        }
-
-        string risk =
-            $" {Phrases.List(servers)} restarted without the start guard, and can lack intentions or proxies. "
-            + "To compare the data";
-        return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").Format(subject.Workload.Scope);
     }
 
     public static CheckVerdict CheckImage(PetSetObservation set)

@@ -1,12 +1,28 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Answers whether all servers hold the same data, and chooses the fix that destroys least.</summary>
+/// <summary>Answers whether all servers still hold the data, and chooses the fix that destroys least.</summary>
 internal static class DataCheck
 {
     public const string Name = "Data";
 
     private const string SnapshotWarning =
         "Save no snapshot before that, because a snapshot makes the difference permanent.";
+
+    /// <summary>Returns what the check judges. Null if it does not run.</summary>
+    public static object? FindSubject(PetSetSurroundings surroundings) =>
+        surroundings.Evidence.Loss ?? (object?)surroundings.Deep ?? surroundings.Entries;
+
+    public static CheckVerdict Run(CheckSubject subject)
+    {
+        if (subject.Surroundings.Evidence.Loss is { } loss)
+        {
+            return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
+        }
+
+        return subject.Surroundings.Deep is { } deep
+            ? Run(subject, deep.Data)
+            : CheckEntries(subject, subject.Surroundings.Entries!);
+    }
 
     public static CheckVerdict Run(CheckSubject subject, DataSurvey survey)
     {
@@ -21,6 +37,27 @@ internal static class DataCheck
         }
 
         return CheckCompleteness(subject, survey) ?? ReportSameData(subject, survey);
+    }
+
+    // The user has not asked for this comparison, so only a difference fails a gate.
+    private static CheckVerdict CheckEntries(CheckSubject subject, DataSurvey survey)
+    {
+        if (survey.Comparison.IncompleteServers.Count > 0)
+        {
+            return ReportDifference(subject, survey);
+        }
+
+        if (survey.Failure is { } failure)
+        {
+            return CheckVerdict.Skipped(
+                $"Cannot compare the intentions and config entries. {Phrases.EndWithPeriod(failure.Message)}"
+            );
+        }
+
+        IReadOnlyCollection<string> comparedServers = survey.Comparison.ComparedServers;
+        return CheckVerdict
+            .Passed($"{comparedServers.Count} servers hold the same intentions and config entries.")
+            .NameUnread("the entries", subject.Observation.Pods.Select(static pod => pod.Name).Except(comparedServers));
     }
 
     private static CheckVerdict ReportSameData(CheckSubject subject, DataSurvey survey)

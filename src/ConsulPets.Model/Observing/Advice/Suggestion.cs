@@ -102,6 +102,9 @@ internal abstract record Suggestion
                 $"{resize.ToCommand(set)} -WhatIf"
             ),
             Preview preview => ShellCommand.Create($"{preview.Command.ToCommand(set)} -Force -WhatIf"),
+            RestoreBackup restore => ShellCommand.Create(
+                $"Restore-ConsulSnapshot -Backup {restore.Backup} -PetSet {set}"
+            ),
             Repair => ShellCommand.Create($"Repair-ConsulQuorum {set}"),
             RemoveStale => ShellCommand.Create($"Remove-StalePet {set}"),
             _ => throw new InvalidOperationException(ToString()),
@@ -166,6 +169,9 @@ internal abstract record Suggestion
     /// Repairs a set that has no leader, or connects a server that runs alone or is reported as leaving.
     /// </summary>
     public sealed record Repair : Suggestion;
+
+    /// <summary>Replaces all data with a backup. Only servers that have lost their data need it.</summary>
+    public sealed record RestoreBackup(string Backup) : Suggestion;
 
     /// <summary>Removes members and Raft peers, but no volumes.</summary>
     public sealed record RemoveStale : Suggestion;

@@ -159,9 +159,7 @@ internal static class DataEvidence
             return true;
         }
 
-        // A provisioner names a new volume after the UID of its claim. Any other volume can have older data.
-        bool isProvisioned = claim.Volume is { } volume && volume.EndsWith(claim.Uid, StringComparison.Ordinal);
-        if (!isProvisioned || claim.HasSource)
+        if (!claim.HasNewVolume)
         {
             return false;
         }

@@ -16,7 +16,7 @@ internal static class PetSetHealth
             return (status, symptoms);
         }
 
-        bool onlySeemsHealthy = cause.HasTwoClusters && status == PetSetStatus.Healthy;
+        bool onlySeemsHealthy = cause.HidesBehindLeader && status == PetSetStatus.Healthy;
         return (onlySeemsHealthy ? PetSetStatus.Degraded : status, cause.Detail);
     }
 

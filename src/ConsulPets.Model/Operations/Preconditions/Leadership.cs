@@ -110,10 +110,9 @@ internal static class Leadership
 
     private static IEnumerable<ObservedPod> FindCandidates(OperationView view, ObservedPod? stoppingPod)
     {
+        string?[] voterIds = [.. Voters.FindCounting(view.Set).Select(static voter => voter.Id)];
         IEnumerable<ObservedPod> voters = view
-            .Pods.Where(pod =>
-                pod.Name != stoppingPod?.Name && pod is { Deleting: false, Running: true } && view.IsHealthyVoter(pod)
-            )
+            .Pods.Where(pod => pod.Name != stoppingPod?.Name && voterIds.Contains(view.FindNodeId(pod)))
             .OrderBy(view.GetIndex);
         if (view.Observation.DataComparison is not { IncompleteServers.Count: > 0 } data)
         {

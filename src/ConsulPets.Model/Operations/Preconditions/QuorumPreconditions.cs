@@ -40,38 +40,16 @@ internal static class QuorumPreconditions
         }
 
         bool hasBecomeLeader = IsLeader(current) && !IsLeader(decided);
-        bool hasLostPod = HasLost(GetOtherVoters);
-        bool hasLostPeer = HasLost(GetOtherPeers);
-
-        // Autopilot keeps the last statistics of a server that hangs, so it can be the last to notice.
-        bool suspectsVoter = HasLost(GetReadyPods) || HasLost(GetAlivePeers);
-        return !hasBecomeLeader && !hasLostPod && !hasLostPeer && !suspectsVoter;
-
-        bool HasLost<T>(Func<OperationView, IEnumerable<T>> select) => select(decided).Except(select(current)).Any();
+        return !hasBecomeLeader && !GetOtherVoters(decided).Except(GetOtherVoters(current)).Any();
 
         bool IsLeader(OperationView view) => view.Pods.Any(pod => pod.Name == server && view.IsLeader(pod));
 
-        IEnumerable<(string, string)> GetOtherVoters(OperationView view) =>
-            from pod in view.Pods
-            where pod.Name != server && pod is { Running: true, Deleting: false } && view.IsHealthyVoter(pod)
-            select (pod.Uid, pod.ContainerId);
-
-        IEnumerable<string> GetReadyPods(OperationView view) =>
-            from pod in view.Pods
-            where pod.Name != server && pod.Ready && view.IsHealthyVoter(pod)
-            select pod.Uid;
-
-        // These include the servers of other sets.
-        IEnumerable<string> GetOtherPeers(OperationView view) =>
-            from peer in view.Consul?.Peers ?? []
-            where peer.Name != server && peer.IsVoter && view.Consul!.IsHealthy(peer.Id)
-            select peer.Id;
-
-        IEnumerable<string> GetAlivePeers(OperationView view) =>
-            GetOtherPeers(view)
-                .Where(id =>
-                    view.Consul!.Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
-                );
+        // A voter that has restarted in between has another container. A server of another set has none.
+        IEnumerable<(string Id, string? Container)> GetOtherVoters(OperationView view) =>
+            from voter in Voters.FindCounting(view.Set)
+            let pod = view.Pods.FirstOrDefault(pod => view.FindNodeId(pod) == voter.Id)
+            where (pod?.Name ?? voter.Name) != server
+            select (voter.Id, pod is null ? null : $"{pod.Uid} {pod.ContainerId}");
     }
 
     public static Blocker? CheckQuorumDuringRestart(PlannedServerChange change)
@@ -139,7 +117,7 @@ internal static class QuorumPreconditions
         return Leadership.RequireSuccessor(view, leader);
     }
 
-    // Autopilot reports a failure some seconds after gossip. Its next report decides whether the stop is refused.
+    // Autopilot reports a failure some seconds after gossip or the probe. Its next report decides about the stop.
     private static Blocker? CheckNeededVotersAreAlive(OperationView view, ObservedPod server)
     {
         if (!view.IsPreconditionEnabled(PreconditionKind.Quorum) || IsKnownNonVoter(view, server))
@@ -147,14 +125,12 @@ internal static class QuorumPreconditions
             return null;
         }
 
-        ObservedPeer[] lostVoters =
+        string[] doubts =
         [
-            .. view.GetHealthyVotersWithout(server).Where(voter => view.Consul!.IsLostInGossip(voter.Id)),
+            .. view.GetHealthyVotersWithout(server).Select(voter => Voters.FindDoubt(view.Set, voter)).OfType<string>(),
         ];
-        bool needsLostVoter = lostVoters.Length > 0 && lostVoters.Length > view.GetToleranceWithout(server);
-        return needsLostVoter
-            ? Blocker.Wait(PreconditionKind.Quorum, $"{lostVoters[0].Name} is not alive in gossip")
-            : null;
+        bool needsDoubtfulVoter = doubts.Length > 0 && doubts.Length > view.GetToleranceWithout(server);
+        return needsDoubtfulVoter ? Blocker.Wait(PreconditionKind.Quorum, doubts[0]) : null;
     }
 
     // A server that Autopilot reports as unhealthy can still vote. Only one that is known not to be a voter cannot.

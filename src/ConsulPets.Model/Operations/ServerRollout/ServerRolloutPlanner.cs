@@ -109,7 +109,7 @@ internal sealed class ServerRolloutPlanner
     {
         // The step writes its records and dry runs during the last part of this wait.
         DateTimeOffset? propagationEnd = ServiceMembership.FindPropagationEnd(view, pod);
-        if (propagationEnd is { } end && end - view.Set.ObservedAt > OperationObservation.MaxAge)
+        if (propagationEnd is { } end && end - view.Set.ObservedAt > PetSetObservation.MaxAge)
         {
             return OperationDecision.Wait(PreconditionKind.Service, $"{pod.Name} is leaving its Service");
         }

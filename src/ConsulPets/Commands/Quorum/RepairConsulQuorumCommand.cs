@@ -39,6 +39,12 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             StepTimeout,
             StopToken
         );
+        if (decision.IsDone)
+        {
+            DataLoss? loss = await new DataHistoryReader(cluster, observation.Set).FindLossAsync(StopToken);
+            loss?.ToRefusal(workload, $"'{workload.Name}' has a leader, but a repair cannot help.").Throw(target);
+        }
+
         string? remainingCause = null;
         string result = $"Nothing to do: {target} has a leader.";
         if (!decision.IsDone)

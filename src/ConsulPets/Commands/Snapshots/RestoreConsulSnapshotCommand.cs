@@ -103,7 +103,7 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await Resolver.FindOnePetSetAsync(cluster, petSet);
         string previousPath = await ResolvePreviousPathAsync(workload);
-        var request = new RestoreRequest(path, snapshot, previousPath, Force, SkipTest);
+        var request = new RestoreRequest(path, snapshot, previousPath, Force, SkipTest) { Backup = Backup };
         string target = workload.FullName;
         var restorer = new SnapshotRestorer(cluster, workload, request);
         (PetSetObservation set, RestoreState? interruptedRestore) = await restorer.PlanAsync(StopToken);
@@ -292,6 +292,11 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
             if (previousLocation is not null && !StopToken.IsCancellationRequested)
             {
                 await NotifyAsync($"The previous data of {target} is in {previousLocation}");
+            }
+
+            if (restorer.SurvivorSnapshot is { } survivorSnapshot && !StopToken.IsCancellationRequested)
+            {
+                await NotifyAsync($"The data of the surviving server is in {survivorSnapshot.Path}");
             }
         }
 

@@ -1,0 +1,32 @@
+namespace ConsulPets.Observing;
+
+/// <summary>What shows whether the servers have the same data as before. A part that cannot be read is empty.</summary>
+internal sealed record DataHistory
+{
+    public IReadOnlyList<DataOrigin> Origins { get; init; } = [];
+
+    /// <summary>The backups on the volume, newest first.</summary>
+    public IReadOnlyList<ConsulBackup> Backups { get; init; } = [];
+
+    /// <summary>The claims of the servers of the same Helm release under another name.</summary>
+    public IReadOnlyList<ObservedClaim> FormerClaims { get; init; } = [];
+
+    /// <summary>Whether the servers have had only one leader. Only read if nothing else can date the data.</summary>
+    public bool IsFirstTerm { get; init; }
+
+    /// <summary>When the newest copy of the data began. Null if that is unknown.</summary>
+    public DateTimeOffset? Start => Origins.Max(static origin => origin.Start);
+}
+
+/// <summary>Where one server's own copy of the data comes from. A restore carries it over with the data.</summary>
+internal sealed record DataOrigin(string Pod)
+{
+    /// <summary>The name that the first leader gave to the service mesh. Null if the mesh is off.</summary>
+    public string? TrustDomain { get; init; }
+
+    /// <summary>When the first leader created the root certificate of the mesh. Null for any other root.</summary>
+    public DateTimeOffset? Start { get; init; }
+
+    /// <summary>The node IDs of the servers in its catalog. Only read if the mesh is off.</summary>
+    public IReadOnlyList<string> ServerIds { get; init; } = [];
+}

@@ -1,0 +1,141 @@
+namespace ConsulPets.Observing;
+
+/// <summary>
+/// A loss of all data: the servers have a leader again, but it has started empty. The checks, updates, repairs,
+/// snapshots, and restores all follow this verdict.
+/// </summary>
+/// <param name="Time">When the servers started empty. Null only beside survivors.</param>
+internal sealed record DataLoss(DateTimeOffset? Time)
+{
+    /// <summary>The annotation of a workload with the time up to which losses are dealt with.</summary>
+    public const string AcceptedAnnotation = "consulpets.io/accepted-loss";
+
+    // Kubernetes creates the first claims with their StatefulSet, even if it cannot start or provision anything yet.
+    private static readonly TimeSpan MaxFirstClaimDelay = TimeSpan.FromSeconds(30);
+
+    // The clocks of nodes and of the API server differ by less, and no server gets a copy of the data this fast.
+    private static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
+
+    /// <summary>The servers that follow the new leader, but still have the earlier data in their memory.</summary>
+    public IReadOnlyList<string> Survivors { get; init; } = [];
+
+    /// <inheritdoc cref="DataHistory.FormerClaims"/>
+    public IReadOnlyList<string> FormerClaims { get; init; } = [];
+
+    /// <summary>The last backup from before the loss. Null if the volume has none.</summary>
+    public ConsulBackup? LastBackup { get; init; }
+
+    /// <returns>Null if nothing shows a loss, or if the user has accepted it.</returns>
+    public static DataLoss? Find(PetSetObservation set, DataHistory history)
+    {
+        string[] survivors = FindSurvivors(set, history.Origins);
+        if (survivors.Length > 0)
+        {
+            return new DataLoss(history.Start) { Survivors = survivors };
+        }
+
+        if (history.Origins.Count == 0 || !KeepsData(set))
+        {
+            return null;
+        }
+
+        // Older backups are from a set that somebody has removed.
+        ConsulBackup[] backups = [.. history.Backups.Where(backup => backup.Time >= set.Workload.Created)];
+        DateTimeOffset? time = history.Start is { } start
+            ? FindLossByAge(set, history, backups, start)
+            : FindLossWithoutAge(set, history, backups);
+        if (time is null || time <= set.Workload.AcceptedLoss)
+        {
+            return null;
+        }
+
+        return new DataLoss(time)
+        {
+            FormerClaims = [.. history.FormerClaims.Select(static claim => claim.Name)],
+            LastBackup = backups.FirstOrDefault(backup => backup.Time < time),
+        };
+    }
+
+    /// <summary>Returns the servers whose copy is from an earlier cluster than that of another server.</summary>
+    public static string[] FindSurvivors(PetSetObservation set, IReadOnlyList<DataOrigin> origins)
+    {
+        string[] peerIds = [.. (set.Consul?.Peers ?? []).Select(static peer => peer.Id)];
+        return [.. origins.Where(origin => origins.Any(other => IsEarlier(origin, other))).Select(GetPod)];
+
+        bool IsEarlier(DataOrigin origin, DataOrigin other)
+        {
+            if (origin.TrustDomain is null || other.TrustDomain is null)
+            {
+                bool knowsOnlyFormerServers = origin.ServerIds.Except(peerIds).Any();
+                return knowsOnlyFormerServers && CountPeers(origin) < CountPeers(other);
+            }
+
+            if (origin.TrustDomain == other.TrustDomain)
+            {
+                return false;
+            }
+
+            // Only a majority can elect a leader, so the new cluster has more servers.
+            bool areDated = origin.Start is not null && other.Start is not null;
+            return areDated ? origin.Start < other.Start : CountServers(origin) < CountServers(other);
+        }
+
+        int CountPeers(DataOrigin origin) => origin.ServerIds.Intersect(peerIds).Count();
+
+        int CountServers(DataOrigin origin) => origins.Count(other => other.TrustDomain == origin.TrustDomain);
+
+        static string GetPod(DataOrigin origin) => origin.Pod;
+    }
+
+    /// <summary>Returns whether the servers are meant to keep their data when all Pods are replaced.</summary>
+    public static bool KeepsData(PetSetObservation set) =>
+        set.Workload.Kind == PetSetKind.StatefulSet && set.Pods.All(static pod => pod.KeepsData);
+
+    /// <summary>Returns whether none of the first claims of the StatefulSet is left.</summary>
+    public static bool HasOnlyLaterClaims(PetSetObservation set) =>
+        FindOldestClaimTime(set) - set.Workload.Created > MaxFirstClaimDelay;
+
+    /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
+    public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
+
+    private static DateTimeOffset? FindLossByAge(
+        PetSetObservation set,
+        DataHistory history,
+        ConsulBackup[] backups,
+        DateTimeOffset start
+    )
+    {
+        bool beganOnTheseClaims = start >= FindOldestClaimTime(set) - SameMoment;
+        bool hadOtherClaims = HasOnlyLaterClaims(set) || history.FormerClaims.Count > 0;
+        bool hasEarlierBackup = backups.Any(backup => backup.Time < start);
+        return (hadOtherClaims && beganOnTheseClaims) || hasEarlierBackup ? start : null;
+    }
+
+    private static DateTimeOffset? FindLossWithoutAge(
+        PetSetObservation set,
+        DataHistory history,
+        ConsulBackup[] backups
+    )
+    {
+        ObservedClaim[] claims = GetDataClaims(set);
+        TimeSpan? spread = claims.Max(static claim => claim.Created) - FindOldestClaimTime(set);
+        bool wereEmptyTogether =
+            claims.Length > 1 && spread < SameMoment && claims.All(static claim => claim.HasNewVolume);
+
+        // Servers that get new volumes one at a time elect another leader.
+        bool beganOnTheseClaims = history.IsFirstTerm || wereEmptyTogether;
+        bool hasLostClaims = (HasOnlyLaterClaims(set) && beganOnTheseClaims) || history.FormerClaims.Count > 0;
+        bool isAlone = !MergedClusters.HasExternalServers(set.Pods, set.Consul?.Members ?? []);
+        DateTimeOffset? byClaims = hasLostClaims && isAlone ? FindOldestClaimTime(set) : null;
+        DateTimeOffset? byBackups = backups
+            .FirstOrDefault(static backup => backup.IsLastBeforeLoss)
+            ?.Time.AddSeconds(1);
+        return new[] { byClaims, byBackups }.Max();
+    }
+
+    private static DateTimeOffset? FindOldestClaimTime(PetSetObservation set) =>
+        GetDataClaims(set).Min(static claim => claim.Created);
+
+    private static ObservedClaim[] GetDataClaims(PetSetObservation set) =>
+        [.. set.Claims.Where(claim => claim.Ordinal is { } ordinal && set.Workload.IncludesOrdinal(ordinal))];
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+
+namespace ConsulPets.Observing;
+
+/// <summary>Says what a <see cref="DataLoss"/> means, and how to get the data back.</summary>
+internal static class DataLossAdvice
+{
+    public const string Runbook = "docs/runbooks/lost-data.md in the module folder";
+
+    public static Cause ToCause(this DataLoss loss, ObservedWorkload workload)
+    {
+        string when = loss.Time is { } time
+            ? FormattableString.Invariant($" at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+            : string.Empty;
+        var cause = new Cause(CauseKind.DataLost, "Data", $"The servers lost all data, and started empty{when}.", []);
+        if (loss.Survivors.Count > 0)
+        {
+            string survivors = Phrases.List(loss.Survivors);
+            return cause with
+            {
+                Detail =
+                    $"Empty servers started a new cluster{when}. "
+                    + $"The earlier data is left only in the memory of {survivors}.",
+                Servers = loss.Survivors,
+                Remedy = $"Restart no server. Save that data now, and restore the file, as {Runbook} explains.",
+                Fix = new Suggestion.Configure($"Save-ConsulSnapshot {workload.Name} -Stale"),
+            };
+        }
+
+        string acceptance = Advice.Run("To accept the loss", Accept(loss, workload)).Format(workload.Scope);
+        if (loss.FormerClaims.Count > 0)
+        {
+            return cause with
+            {
+                Detail =
+                    $"The servers started empty{when} under a new name. "
+                    + $"The earlier data is probably on {Phrases.List(loss.FormerClaims)}.",
+                Remedy =
+                    "Do not delete these claims. Revert the Helm value that changed the name, such as 'global.name'. "
+                    + acceptance,
+                Fix = new Suggestion.Show($"helm history {workload.Release}"),
+            };
+        }
+
+        if (loss.LastBackup is not { } backup)
+        {
+            return cause with { Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}" };
+        }
+
+        return cause with
+        {
+            Remedy = $"The suggested command replaces the new data with the last backup from before. {acceptance}",
+            Fix = new Suggestion.RestoreBackup(backup.Name),
+        };
+    }
+
+    /// <summary>Returns the error of a command that cannot continue because of the loss.</summary>
+    public static PlanRefusal ToRefusal(this DataLoss loss, ObservedWorkload workload, string reason)
+    {
+        Cause cause = loss.ToCause(workload);
+        Advice advice = cause.Fix is Suggestion.RestoreBackup restore
+            ? Advice.Run("To restore the last backup from before the loss", restore.ToCommand(workload))
+            : cause.CreateAdvice(workload);
+        return new PlanRefusal(ErrorId.DataLost, $"{reason} {cause.Detail}", advice);
+    }
+
+    /// <summary>Returns the value of <see cref="DataLoss.AcceptedAnnotation"/> that ends the finding.</summary>
+    public static string FormatAcceptance(this DataLoss loss) =>
+        loss.Time!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private static ShellCommand Accept(DataLoss loss, ObservedWorkload workload)
+    {
+        string annotation = $"{DataLoss.AcceptedAnnotation}={loss.FormatAcceptance()}";
+        return $"kubectl annotate statefulset {workload.Name} {annotation} --overwrite";
+    }
+}

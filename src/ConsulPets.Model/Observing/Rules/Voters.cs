@@ -1,0 +1,59 @@
+namespace ConsulPets.Observing;
+
+/// <summary>Decides which voters count toward the quorum.</summary>
+internal static class Voters
+{
+    // By then, Autopilot has noticed a server that hangs. A Pod that stays unready longer has only a failing probe.
+    private static readonly TimeSpan AutopilotDelay = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Returns the voters that every source reports as working. Kubernetes and gossip notice a failure some seconds
+    /// before Autopilot does.
+    /// </summary>
+    public static ObservedPeer[] FindCounting(PetSetObservation set) =>
+        [.. FindReportedHealthy(set).Where(voter => FindDoubt(set, voter) is null)];
+
+    /// <summary>Returns the voters that count, and those about which Autopilot's next report will decide.</summary>
+    public static ObservedPeer[] FindReportedHealthy(PetSetObservation set)
+    {
+        if (set.Consul is not { Peers: { } peers } consul)
+        {
+            return [];
+        }
+
+        return [.. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !IsStopping(peer))];
+
+        bool IsStopping(ObservedPeer peer) => FindPods(set, peer).Any(static pod => pod.Deleting || !pod.Running);
+    }
+
+    /// <summary>Returns why a voter does not count although Autopilot reports it as healthy. Otherwise null.</summary>
+    public static string? FindDoubt(PetSetObservation set, ObservedPeer voter)
+    {
+        if (IsLostInGossip(set.Consul!, voter.Id))
+        {
+            return $"{voter.Name} is not alive in gossip";
+        }
+
+        return FindPods(set, voter).Any(HasJustFailedProbe) ? $"{voter.Name} has just become unready" : null;
+
+        // A server that has restarted since is only waiting for its first probe.
+        bool HasJustFailedProbe(ObservedPod pod) =>
+            !pod.Ready && !(pod.RunningSince >= pod.ReadyChanged) && set.ObservedAt - pod.ReadyChanged < AutopilotDelay;
+    }
+
+    /// <summary>Returns whether gossip reports that a server has failed, is leaving, or has left.</summary>
+    public static bool IsLostInGossip(ObservedConsul consul, string? id)
+    {
+        ObservedMember[] members = [.. consul.Members.Where(member => id is not null && member.NodeId == id)];
+        return members.Length > 0 && members.All(static member => member.Status != ConsulMemberStatus.Alive);
+    }
+
+    private static IEnumerable<ObservedPod> FindPods(PetSetObservation set, ObservedPeer peer)
+    {
+        var matcher = new ServerMatcher(set);
+        IEnumerable<ObservedPod> neighborPods = set
+            .Neighbors.SelectMany(static neighbor => neighbor.Pods)
+            .Where(pod => ServerMatcher.MatchMember(pod, set.Consul!.Members)?.NodeId == peer.Id);
+        return set.Pods.Where(pod => matcher.FindRaftId(pod) == peer.Id).Concat(neighborPods);
+    }
+}

@@ -1,0 +1,101 @@
+using System.Management.Automation;
+using Xunit.Abstractions;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Servers that have a leader, but have started empty.</summary>
+public sealed class LostDataScenario(ITestOutputHelper output)
+{
+    private const string Backup = "Enable-ConsulBackup consul @kube -StorageSize 1Gi -RunNow";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Loss_comes_first_and_its_command_restores_the_last_backup_from_before(ClusterKind cluster) =>
+        AssertBackupReturns(cluster, $"-Replicas 1 {ShortTimers}");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Secured_servers_also_get_their_last_backup_back(ClusterKind cluster) =>
+        AssertBackupReturns(cluster, $"-Secure {ShortTimers}");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Loss_without_a_mesh_and_without_backups_is_found_and_can_be_accepted(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "lostplain");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", NoLossScenario.WithoutMesh);
+        NoLossScenario.WaitUntilFirstClaimsAreDue(ns);
+
+        LoseAllVolumes(ns, shell);
+
+        string detail = FindLoss(shell).Text("Detail");
+        shell.Paste(detail[detail.IndexOf("kubectl annotate", StringComparison.Ordinal)..]);
+        Assert.True(shell.PassesQuietly());
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Release_that_was_never_changed_shows_its_loss(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "lostchart");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        shell.AssertNoLoss(HelmRelease.Set);
+        NoLossScenario.WaitUntilFirstClaimsAreDue(ns, HelmRelease.Set);
+
+        LoseAllVolumes(ns, shell, HelmRelease.Set);
+
+        FindLoss(shell, HelmRelease.Set);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Release_with_a_new_name_names_the_claims_with_the_data(ClusterKind cluster)
+    {
+        const string NewSet = "mesh-server";
+        using var ns = new TestNamespace(cluster, "renamed");
+        using Shell shell = ns.OperatorShell();
+        var release = new HelmRelease(ns, isSecured: false);
+        release.Install(shell);
+
+        ns.Api.Delete("statefulsets", HelmRelease.Set);
+        Wait.Until(() => !ns.Api.Names("pods").Intersect(HelmRelease.Servers).Any(), "the servers do not end");
+        string manifest = release.Manifest.Replace(HelmRelease.Set, NewSet, StringComparison.Ordinal);
+        new Kubectl(ns).Run("apply --server-side --field-manager=helm -f -", manifest);
+        shell.Ok($"Wait-ConsulPetSet {NewSet} @kube -For Stable");
+
+        Assert.Matches("consul-server-0.*Do not delete", FindLoss(shell, NewSet).Text("Detail"));
+    }
+
+    private void AssertBackupReturns(ClusterKind cluster, string parameters)
+    {
+        using var ns = new TestNamespace(cluster, "lost");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", parameters);
+        var data = new UserData(ns);
+        string good = shell.One(Backup).Text("Name");
+
+        LoseAllVolumes(ns, shell);
+        Assert.Contains(good, FindLoss(shell).Text("Fix"), StringComparison.Ordinal);
+        shell.Ok($"$empty = {Backup}");
+
+        Assert.False(shell.PassesQuietly());
+        Assert.Equal("True", shell.One("$empty.IsAfterLoss").ToString());
+        Assert.Equal("DataLost", shell.Run("Repair-ConsulQuorum consul @kube").ErrorId);
+        Assert.Equal("DataLost", shell.Run("$empty | Restore-ConsulSnapshot -WhatIf").ErrorId);
+        shell.Ok($"{FindLoss(shell).Text("Fix")} -PreviousPath '{ns.Folder}'");
+        data.AssertOnEveryServer();
+        shell.AssertNoLoss();
+    }
+
+    private static void LoseAllVolumes(TestNamespace ns, Shell shell, string set = "consul")
+    {
+        ns.LoseVolumes([.. UserData.CurrentServers(ns, set)]);
+        shell.Ok($"Wait-ConsulPetSet {set} @kube -For Stable");
+    }
+
+    private PSObject FindLoss(Shell shell, string set = "consul")
+    {
+        PSObject first = shell.One($"(Test-ConsulPetSet {set} @kube)[0]");
+        output.WriteLine($"{first} {first.Text("Fix")}");
+        Assert.Equal(("Data", "Failed", "DataLost"), (first.Text("Name"), first.Text("Result"), first.Text("Cause")));
+        return first;
+    }
+}

@@ -1,0 +1,73 @@
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Changes that give servers new volumes or other data, and lose nothing.</summary>
+public sealed class NoLossScenario
+{
+    internal static readonly string WithoutMesh = ShortTimers.Replace(
+        "ports =",
+        "connect = @{ enabled = $false }; ports =",
+        StringComparison.Ordinal
+    );
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Maintenance_is_no_loss(ClusterKind cluster) => AssertMaintenanceIsNoLoss(cluster, ShortTimers);
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Maintenance_without_a_mesh_is_no_loss(ClusterKind cluster) =>
+        AssertMaintenanceIsNoLoss(cluster, WithoutMesh);
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Slow_first_start_is_no_loss(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "slowfirst");
+        using Shell shell = ns.OperatorShell();
+        var manifest = new Diagnostics.PlainSet();
+        ns.Api.Create("apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: none }\nspec: { hard: { pods: '0' } }");
+        ns.Api.Create(manifest.ServiceManifest);
+        ns.Api.Create(manifest.StatefulSet(ns.Cluster.ConsulImage));
+        WaitUntilFirstClaimsAreDue(ns);
+
+        ns.Api.Delete("resourcequotas", "none");
+        shell.WaitUntilStable();
+
+        shell.AssertNoLoss();
+    }
+
+    /// <summary>Waits until a new claim can no longer be one of the first claims of the set.</summary>
+    internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul")
+    {
+        DateTimeOffset created = ns.Api.Get("statefulsets", set).At("metadata.creationTimestamp").GetDateTimeOffset();
+        Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
+    }
+
+    private static void AssertMaintenanceIsNoLoss(ClusterKind cluster, string parameters)
+    {
+        const string Backup = "Enable-ConsulBackup consul @kube -StorageSize 1Gi -RunNow";
+        using var ns = new TestNamespace(cluster, "noloss");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        shell.Bootstrap("consul", parameters);
+        shell.Ok($"$backup = {Backup}");
+        WaitUntilFirstClaimsAreDue(ns);
+
+        AssertNoLossAfter("Reset-ConsulPet consul-0, consul-1, consul-2 @kube");
+        AssertNoLossAfter($"$backup | Restore-ConsulSnapshot -PreviousPath '{folder.Path}'");
+        AssertNoLossAfter("Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul @kube");
+
+        ns.LoseVolumes("consul-1", "consul-2");
+        shell.WaitUntilRepairIsSuggested();
+        AssertNoLossAfter($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'");
+
+        shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes");
+        shell.Bootstrap("consul", parameters);
+        shell.AssertNoLoss();
+
+        void AssertNoLossAfter(string command)
+        {
+            shell.Ok(command);
+            shell.AssertNoLoss();
+            Assert.Equal("False", shell.One(Backup).Text("IsAfterLoss"));
+            shell.AssertNoLoss();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using ConsulPets.Backups;
+
+namespace ConsulPets.Model.Tests.Observing;
+
+/// <summary>The StatefulSet is ten days old.</summary>
+public sealed class DataLossTests
+{
+    private static readonly DateTimeOffset Created = Given.Now.AddDays(-10);
+    private static readonly DateTimeOffset Yesterday = Given.Now.AddDays(-1);
+    private static readonly PetSetObservation FirstClaims = WithClaimsFrom(Created, Created, Created);
+    private static readonly PetSetObservation NewClaims = WithClaimsFrom(Yesterday, Yesterday, Yesterday);
+    private static readonly PetSetObservation ReplacedClaims = WithClaimsFrom(
+        Yesterday,
+        Yesterday.AddMinutes(1),
+        Yesterday.AddMinutes(2)
+    );
+    private static readonly DataHistory WithoutMesh = new() { Origins = [new("consul-0")] };
+
+    [Fact]
+    public void Data_that_began_on_later_claims_is_a_loss() =>
+        Assert.Equal(Yesterday, DataLoss.Find(NewClaims, Since(Yesterday))?.Time);
+
+    [Fact]
+    public void Data_that_is_older_than_its_claims_is_no_loss() =>
+        Assert.Null(DataLoss.Find(NewClaims, Since(Created)));
+
+    [Fact]
+    public void Slow_first_start_is_no_loss() => Assert.Null(DataLoss.Find(FirstClaims, Since(Yesterday)));
+
+    [Fact]
+    public void Emptied_volumes_are_a_loss_if_a_backup_is_older_than_the_data()
+    {
+        ConsulBackup last = Backup(Yesterday.AddHours(-1));
+        DataHistory history = Since(Yesterday) with { Backups = [Backup(Given.Now), last, Backup(Created.AddDays(1))] };
+
+        Assert.Equal(last, DataLoss.Find(FirstClaims, history)?.LastBackup);
+    }
+
+    [Fact]
+    public void Backup_of_a_removed_set_shows_no_loss() =>
+        Assert.Null(DataLoss.Find(FirstClaims, Since(Created) with { Backups = [Backup(Created.AddDays(-1))] }));
+
+    [Fact]
+    public void Servers_without_volumes_may_start_empty() =>
+        Assert.Null(
+            DataLoss.Find(NewClaims.Pod("consul-0", static pod => pod with { KeepsData = false }), Since(Yesterday))
+        );
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(-1, true)]
+    public void Acceptance_ends_only_the_losses_up_to_its_time(int hours, bool isReported)
+    {
+        PetSetObservation set = NewClaims.Workload(workload =>
+            workload with
+            {
+                AcceptedLoss = Yesterday.AddHours(hours),
+            }
+        );
+
+        Assert.Equal(isReported, DataLoss.Find(set, Since(Yesterday)) is not null);
+    }
+
+    [Fact]
+    public void Without_a_mesh_claims_that_were_all_new_at_once_are_a_loss() =>
+        Assert.Equal(Yesterday, DataLoss.Find(NewClaims, WithoutMesh)?.Time);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Without_a_mesh_claims_of_different_ages_are_a_loss_only_in_the_first_term(bool isFirstTerm) =>
+        Assert.Equal(
+            isFirstTerm,
+            DataLoss.Find(ReplacedClaims, WithoutMesh with { IsFirstTerm = isFirstTerm }) is not null
+        );
+
+    [Fact]
+    public void Server_with_an_earlier_trust_domain_is_a_survivor_even_after_an_acceptance()
+    {
+        DataOrigin earlier = new("consul-0") { TrustDomain = "earlier", Start = Created };
+        DataOrigin later = new("consul-1") { TrustDomain = "later", Start = Yesterday };
+        PetSetObservation set = FirstClaims.Workload(static workload => workload with { AcceptedLoss = Given.Now });
+
+        Assert.Equal(["consul-0"], DataLoss.Find(set, new() { Origins = [earlier, later] })?.Survivors);
+    }
+
+    [Fact]
+    public void Without_a_mesh_a_survivor_knows_servers_that_are_gone()
+    {
+        DataOrigin earlier = new("consul-0") { ServerIds = [Given.Id("consul-0"), "gone-1", "gone-2"] };
+        DataOrigin later = new("consul-1") { ServerIds = [Given.Id("consul-0"), Given.Id("consul-1")] };
+
+        Assert.Equal(["consul-0"], DataLoss.FindSurvivors(FirstClaims, [earlier, later]));
+    }
+
+    private static DataHistory Since(DateTimeOffset start) =>
+        new() { Origins = [new("consul-0") { TrustDomain = "domain", Start = start }] };
+
+    private static ConsulBackup Backup(DateTimeOffset time) =>
+        new()
+        {
+            Name = $"{time:o}",
+            PetSet = "consul",
+            Namespace = "default",
+            Time = time.UtcDateTime,
+            Size = 1,
+            IsTested = true,
+        };
+
+    private static PetSetObservation WithClaimsFrom(params DateTimeOffset[] times)
+    {
+        PetSetObservation set = Given.Healthy().Workload(static workload => workload with { Created = Created });
+        IEnumerable<ObservedClaim> claims = set.Claims.Zip(times, static (claim, time) =>
+            claim with
+            {
+                Created = time,
+                Volume = $"pvc-{claim.Uid}",
+            }
+        );
+        return set with { Claims = [.. claims] };
+    }
+}
