@@ -40,11 +40,8 @@ if ($version -notmatch '^\d+\.\d+\.\d+$') {
     throw "The input 'version' must be one version, such as 1.2.3, but it is '$version'."
 }
 
-# The secret can be optional, so an empty value does not fail the step.
 if ([string]::IsNullOrWhiteSpace($env:INPUT_KUBECONFIG)) {
-    "::warning::The input 'kubeconfig' is empty, so this step uses the kubeconfig of the runner. " +
-    'Check the name of the secret, and that this workflow can read it. If you intend to use the cluster of the runner, omit the input.'
-    $env:INPUT_KUBECONFIG = 'runner'
+    throw "The input 'kubeconfig' is empty. Check the name of the secret, and that this workflow can read it. To use the cluster of the runner, omit the input."
 }
 
 $gate = @{}

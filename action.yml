@@ -8,7 +8,7 @@ inputs:
   version:
     description: The version of the module, such as 1.2.3. The default is the version of this action.
   kubeconfig:
-    description: The text of a kubeconfig, from a secret. The default, "runner", selects the kubeconfig of the runner. An empty value selects it too, with a warning.
+    description: The text of a kubeconfig, from a secret. The default, "runner", selects the kubeconfig of the runner. An empty value fails the step.
     # GitHub uses a default only if the input is omitted, and not for a secret that is empty or does not exist.
     default: runner
   script:

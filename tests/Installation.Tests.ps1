@@ -364,8 +364,8 @@ Describe 'Installation' {
             Invoke-Action @{ script = '"kubeconfig: [$env:KUBECONFIG]"' } | Should -Be "kubeconfig: []`n"
         }
 
-        It 'says that it uses the kubeconfig of the runner if the input is empty' {
-            Invoke-Action @{ script = '"kubeconfig: [$env:KUBECONFIG]"'; kubeconfig = '' } | Should -BeLike "::warning::*'kubeconfig' is empty*kubeconfig: ``[``]`n"
+        It 'fails if the input kubeconfig is empty' {
+            { Invoke-Action @{ script = '"ran"'; kubeconfig = '' } } | Should -Throw "*'kubeconfig' is empty*"
         }
 
         It 'installs the module from a registered repository' {

@@ -22,6 +22,9 @@ rules:
   - apiGroups: [consul.hashicorp.com]
     resources: [servicedefaults, serviceintentions, serviceresolvers, servicerouters, servicesplitters]
     verbs: [list]
+  - apiGroups: [consul.hashicorp.com]
+    resources: [controlplanerequestlimits, peeringacceptors, peeringdialers, ratelimits, samenessgroups]
+    verbs: [list]
   # These only explain why a Pod has no sidecar.
   - apiGroups: [""]
     resources: [namespaces]

@@ -22,8 +22,8 @@ internal sealed record BackupPlan(
     /// <summary>Whether the command tries the destination first.</summary>
     public bool ChecksDestination { get; init; }
 
-    /// <summary>Whether the present uploads are encrypted, or can be, and the planned ones are not.</summary>
-    public bool EndsEncryption { get; init; }
+    /// <summary>Whether the planned uploads can be unencrypted, and the user has not accepted that before.</summary>
+    public bool StartsPlainUploads { get; init; }
 
     /// <summary>The existing CronJob, if it changes.</summary>
     public JsonElement? ChangedCronJob { get; init; }
@@ -137,22 +137,11 @@ internal sealed partial class BackupScheduler(ClusterConnection cluster, Observe
         {
             AdmissionResult = fit,
             ChecksDestination = checksDestination,
-            EndsEncryption = EndsEncryption(currentDestination, newDestination),
+            StartsPlainUploads = newDestination?.StartsPlainUploads(currentDestination) is true,
             StaysInGit = staysInGit,
             IsUnchanged = isSame && claimChange is null,
             ChangedCronJob = isSame ? null : liveCronJob,
         };
-    }
-
-    private static bool EndsEncryption(BackupDestination? currentDestination, BackupDestination? newDestination)
-    {
-        if (currentDestination is null || newDestination is not { IsEncrypted: false })
-        {
-            return false;
-        }
-
-        // If the current encryption is unknown, only the same path shows that nothing changes.
-        return currentDestination.IsEncrypted ?? (currentDestination.Path != newDestination.Path);
     }
 
     /// <returns>Why the uploads will not have the manifest of the set, or null.</returns>

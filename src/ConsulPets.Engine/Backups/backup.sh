@@ -141,6 +141,8 @@ find_complete_server() {
 
   # The leader comes last, so that it has each write that the others have shown.
   for address in $(echo "$addresses" | grep -vxF "$leader") $leader; do
+    # A server that is cut off from the leader still has the entries that were deleted since.
+    ask "$address" status/leader | grep -q : || continue
     list_entries "$address" >"/tmp/servers/$address" || rm "/tmp/servers/$address"
   done
   cat /tmp/servers/* | sort -n | awk '{ entry = $0; sub(/^[0-9]+ /, "", entry); newest[entry] = $0 }

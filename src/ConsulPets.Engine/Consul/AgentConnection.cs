@@ -221,8 +221,8 @@ internal sealed partial class AgentConnection(
         CancellationToken cancellationToken
     )
     {
-        string? secret = await GetTokenAsync(cancellationToken);
-        if (!string.IsNullOrEmpty(secret) && !request.Headers.Contains(TokenHeader))
+        string? secret = request.Headers.Contains(TokenHeader) ? null : await GetTokenAsync(cancellationToken);
+        if (!string.IsNullOrEmpty(secret))
         {
             // Not "?token=": the API server logs paths, and Consul 1.15 and later warn about it.
             request.Headers.TryAddWithoutValidation(TokenHeader, secret);
@@ -394,9 +394,6 @@ internal sealed partial class AgentConnection(
             using var deadline = new Deadline(timeout, cancellationToken);
             return await client.SendAsync(request, deadline.Token);
         };
-
-    private async Task<string?> GetTokenAsync(CancellationToken cancellationToken) =>
-        token ?? (credentials is null ? null : await credentials.GetTokenAsync(cancellationToken));
 
     private static bool IsTokenUnknown(string response) =>
         response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);

@@ -18,18 +18,84 @@ internal sealed record ConsulAddress
 
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
+    /// <summary>Returns whether the token, the password, and the namespace in the environment are for a target.</summary>
+    /// <param name="address">Null for a pet set.</param>
+    public static bool IsEnvironmentFor(string? address)
+    {
+        if (FromEnvironment() is not { } ownAddress)
+        {
+            return true;
+        }
+
+        return address is not null && Split(address) == Split(ownAddress);
+    }
+
     public static string? TokenFromEnvironment()
     {
-        if (ConsulEnvironment.GetToken() is { } token)
+        string? file = ConsulEnvironment.GetPath("CONSUL_HTTP_TOKEN_FILE");
+        string? tokenInFile = file is null ? null : ReadToken(file);
+        return string.IsNullOrEmpty(tokenInFile) ? ConsulEnvironment.GetToken() : tokenInFile;
+    }
+
+    /// <summary>
+    /// Parses an address as the <c>consul</c> command does: <c>host:port</c>, a URL, or <c>unix:///path</c>.
+    /// </summary>
+    /// <param name="tls">How its certificate is verified; null for the environment variables.</param>
+    public static ConsulAddress Parse(string address, ConsulTls? tls = null)
+    {
+        (Uri? server, string? socket) = Split(address);
+        return new ConsulAddress
         {
-            return token;
+            Server = server
+                ?? throw new ConsulPetsException(
+                    ErrorId.AddressInvalid,
+                    $"'{address}' is not the address of an HTTP API.",
+                    "Specify host:port, https://host:port, or unix:///path.",
+                    address
+                ),
+            UnixSocket = socket,
+            Tls = tls ?? ConsulTls.FromEnvironment(),
+        };
+    }
+
+    /// <summary>Returns the address of a Pod's agent in the cluster's network.</summary>
+    public static ConsulAddress FromPod(ObservedPod pod, ConsulTls tls)
+    {
+        ConsulAddress address = Parse(NetworkAddress.Join(pod.PodIP, pod.ConsulPort.Number), tls);
+
+        // The Pod's port decides about TLS, and CONSUL_HTTP_SSL does not.
+        var server = new UriBuilder(pod.ConsulPort.Scheme, address.Server.Host, pod.ConsulPort.Number);
+        return address with { Server = server.Uri };
+    }
+
+    // The server is null if the address is invalid.
+    private static (Uri? Server, string? Socket) Split(string address)
+    {
+        if (address.StartsWith("unix://", StringComparison.Ordinal))
+        {
+            return (new Uri("http://localhost"), UserFile.FullPath(address["unix://".Length..]));
         }
 
-        if (ConsulEnvironment.GetPath("CONSUL_HTTP_TOKEN_FILE") is not { } file)
+        string url = address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}";
+        bool needsTls =
+            ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL") is true && !ExportedVariables.IsExported(address);
+        if (needsTls && url.StartsWith("http://", StringComparison.OrdinalIgnoreCase))
         {
-            return null;
+            url = $"https{url["http".Length..]}";
         }
 
+        bool isUrl = Uri.TryCreate(url, UriKind.Absolute, out Uri? server);
+        if (!isUrl || server is not { Scheme: "http" or "https", Host.Length: > 0 })
+        {
+            return default;
+        }
+
+        // An address without a port means port 80, as it does for the consul command.
+        return (new Uri(server.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/"), null);
+    }
+
+    private static string ReadToken(string file)
+    {
         try
         {
             return UserFile.ReadText(file).Trim();
@@ -44,55 +110,5 @@ internal sealed record ConsulAddress
                 exception
             );
         }
-    }
-
-    /// <summary>
-    /// Parses an address as the <c>consul</c> command does: <c>host:port</c>, a URL, or <c>unix:///path</c>.
-    /// </summary>
-    /// <param name="tls">How its certificate is verified; null for the environment variables.</param>
-    public static ConsulAddress Parse(string address, ConsulTls? tls = null)
-    {
-        string? socket = null;
-        string url = address;
-        if (address.StartsWith("unix://", StringComparison.Ordinal))
-        {
-            socket = UserFile.FullPath(address["unix://".Length..]);
-            url = "http://localhost";
-        }
-        else if (!address.Contains("://", StringComparison.Ordinal))
-        {
-            string scheme = ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL") is true ? "https" : "http";
-            url = $"{scheme}://{address}";
-        }
-
-        if (
-            !Uri.TryCreate(url, UriKind.Absolute, out Uri? server)
-            || server.Scheme is not ("http" or "https")
-            || server.Host.Length == 0
-        )
-        {
-            throw new ConsulPetsException(
-                ErrorId.AddressInvalid,
-                $"'{address}' is not the address of an HTTP API.",
-                "Specify host:port, https://host:port, or unix:///path.",
-                address
-            );
-        }
-
-        // An address without a port means port 80, as it does for the consul command.
-        return new ConsulAddress
-        {
-            Server = new Uri(server.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/"),
-            UnixSocket = socket,
-            Tls = tls ?? ConsulTls.FromEnvironment(),
-        };
-    }
-
-    /// <summary>Returns the address of a Pod's agent in the cluster's network.</summary>
-    public static ConsulAddress FromPod(ObservedPod pod, ConsulTls tls)
-    {
-        string ip = pod.PodIP ?? string.Empty;
-        string host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;
-        return Parse(FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{host}:{pod.ConsulPort.Number}"), tls);
     }
 }

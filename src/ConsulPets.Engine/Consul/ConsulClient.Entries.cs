@@ -65,7 +65,7 @@ internal sealed partial class ConsulClient
     )
     {
         string consistency = stale ? "stale" : "consistent";
-        string path = $"v1/config/{Uri.EscapeDataString(kind)}?{consistency}{FormatScopeQuery(scope)}";
+        string path = $"v1/config/{Uri.EscapeDataString(kind)}?{consistency}{scope?.Query}";
         ConsulResponse response = await agent.GetAsync(path, ListTimeout, cancellationToken);
         bool isUnknownKind =
             response.Status is 400 or 500
@@ -96,7 +96,7 @@ internal sealed partial class ConsulClient
     ) =>
         WriteEntryAsync(
             HttpMethod.Put,
-            FormattableString.Invariant($"v1/config?cas={index}{FormatScopeQuery(scope)}"),
+            FormattableString.Invariant($"v1/config?cas={index}{scope?.Query}"),
             entry,
             cancellationToken
         );
@@ -144,11 +144,6 @@ internal sealed partial class ConsulClient
 
     private JsonObject[] ParseObjects(ConsulResponse response) =>
         [.. ParseJson(response).Items().Select(static item => JsonObject.Create(item)!)];
-
-    private static string? FormatScopeQuery(KeyScope? scope) =>
-        scope is null
-            ? null
-            : $"&ns={Uri.EscapeDataString(scope.Namespace)}&partition={Uri.EscapeDataString(scope.Partition)}";
 }
 
 /// <param name="Rejection">

@@ -51,20 +51,13 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        ConsulResponse response = await agent.SendAsync(
-            HttpMethod.Get,
-            "v1/acl/token/self?stale",
-            null,
-            cancellationToken
-        );
-
+        ConsulResponse response = await RequestOwnTokenAsync(cancellationToken);
         if (AclsAreOff(response))
         {
             return true;
         }
 
-        // An error of the server says nothing about the token, so it is thrown.
-        JsonElement token = response.Status is 200 or >= 500 ? ParseJson(EnsureSuccess(response, "none")) : default;
+        JsonElement token = ParseOwnToken(response);
         bool isManagementToken =
             token.Items("Policies").Any()
             && token.Items("Policies").All(static policy => policy.Text("ID") == ManagementPolicy)
@@ -80,6 +73,10 @@ internal sealed partial class ConsulClient
         static bool MarksFilteredLists(ObservedMember server) =>
             ConsulBuild.Parse(server.Build)?.Number is { } version && version >= new Version(1, 11);
     }
+
+    /// <summary>Returns the description of this connection's token. Undefined if Consul does not show it.</summary>
+    public async Task<JsonElement> FindOwnTokenAsync(CancellationToken cancellationToken) =>
+        ParseOwnToken(await RequestOwnTokenAsync(cancellationToken));
 
     /// <summary>Returns the token of this connection. Null if it has none.</summary>
     public async Task<string?> FindTokenSecretAsync(CancellationToken cancellationToken)
@@ -186,9 +183,16 @@ internal sealed partial class ConsulClient
         return FindFailedOperations(response, "index is stale", "node:write and service:write").Count == 0;
     }
 
-    private static bool AclsAreOff(ConsulResponse response) =>
+    public static bool AclsAreOff(ConsulResponse response) =>
         response.Status == 401 && GetText(response).Contains("ACL support disabled", StringComparison.Ordinal);
 
     private async Task<ConsulResponse> ListAsync(string path, string permission, CancellationToken cancellationToken) =>
         EnsureSuccess(await agent.GetAsync(path, ListTimeout, cancellationToken), permission);
+
+    private Task<ConsulResponse> RequestOwnTokenAsync(CancellationToken cancellationToken) =>
+        agent.SendAsync(HttpMethod.Get, "v1/acl/token/self?stale", null, cancellationToken);
+
+    // An error of the server says nothing about the token, so it is thrown.
+    private JsonElement ParseOwnToken(ConsulResponse response) =>
+        response.Status is 200 or >= 500 ? ParseJson(EnsureSuccess(response, "none")) : default;
 }

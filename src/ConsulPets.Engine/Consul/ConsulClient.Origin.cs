@@ -27,6 +27,10 @@ internal sealed partial class ConsulClient
         return new DataOrigin(Name) { TrustDomain = trustDomain, Start = firstRoot.Time("NotBefore") };
     }
 
+    /// <summary>Returns whether the server connects to the peers in its data.</summary>
+    public async Task<bool> HasPeeringAsync(CancellationToken cancellationToken) =>
+        (await ReadDebugConfigAsync(cancellationToken)).Find("PeeringEnabled") is { ValueKind: JsonValueKind.True };
+
     // This needs no token, and new servers can reject the earlier one.
     private async Task<JsonElement?> FindRootsAsync(CancellationToken cancellationToken)
     {

@@ -86,9 +86,7 @@ internal sealed partial class ConsulClient
         }
 
         string name = string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString));
-        string path = FormattableString.Invariant(
-            $"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{FormatScopeQuery(scope)}"
-        );
+        string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{scope?.Query}");
         response = await PutKeysAsync(path, key.Value, cancellationToken);
         return RejectsName(response)
             ? null

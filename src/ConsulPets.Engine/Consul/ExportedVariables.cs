@@ -121,6 +121,15 @@ internal sealed class ExportedVariables : IDisposable
     public static bool IsInherited(string token) =>
         GetUserValue(MarkerVariable)?.StartsWith(Hash(token), StringComparison.Ordinal) is true;
 
+    /// <summary>Returns whether a session of this process has exported an address.</summary>
+    public static bool IsExported(string address)
+    {
+        lock (Exports)
+        {
+            return Exports.Exists(export => export.values["CONSUL_HTTP_ADDR"] == address);
+        }
+    }
+
     /// <summary>Returns the token that a session of any process has exported with an address, or null.</summary>
     public static string? FindToken(string address)
     {
@@ -157,7 +166,7 @@ internal sealed class ExportedVariables : IDisposable
     {
         try
         {
-            return token == ConsulAddress.TokenFromEnvironment();
+            return ConsulAddress.IsEnvironmentFor(null) && token == ConsulAddress.TokenFromEnvironment();
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.TokenFileUnreadable)
         {

@@ -64,7 +64,9 @@ internal sealed class KeyReader(DataSource source)
         try
         {
             // Consul lists a byte that is not UTF-8 as U+FFFD.
-            keys = name.Contains('\uFFFD') ? null : await source.Agent.ReadKeysAsync([name], null, cancellationToken);
+            keys = name.Contains('\uFFFD')
+                ? null
+                : await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -150,7 +152,12 @@ internal sealed class KeyReader(DataSource source)
         CancellationToken cancellationToken
     )
     {
-        ListOutcome outcome = await agent.StreamListAsync(list, !source.Consul.HasLeader, onItem, cancellationToken);
+        ListOutcome outcome = await agent.StreamListAsync(
+            source.Narrow(list),
+            !source.Consul.HasLeader,
+            onItem,
+            cancellationToken
+        );
         if (outcome.IsFiltered)
         {
             IsFiltered = true;

@@ -21,7 +21,7 @@ internal sealed class LiveKeyTarget(DataSource source) : IKeyTarget
         {
             try
             {
-                return await send(source.Agent, null);
+                return await send(source.Agent, source.Scope);
             }
             catch (Exception exception) when (exception is not ConsulPetsException { IsTemporary: false })
             {
@@ -37,7 +37,7 @@ internal sealed class LiveKeyTarget(DataSource source) : IKeyTarget
         CancellationToken cancellationToken
     ) =>
         RepeatAsync(
-            () => source.ReadAsync(estimateBytes, agent => read(agent, null), cancellationToken),
+            () => source.ReadAsync(estimateBytes, agent => read(agent, source.Scope), cancellationToken),
             cancellationToken
         );
 
@@ -56,7 +56,7 @@ internal sealed class LiveKeyTarget(DataSource source) : IKeyTarget
                         default,
                         cancellationToken
                     );
-                    source = new DataSource(cluster, set, ReadOrder.PreferLeader(set));
+                    source = new DataSource(cluster, set, ReadOrder.PreferLeader(set)) { Scope = source.Scope };
                 }
 
                 return await send();

@@ -365,7 +365,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     {
         var entries = new List<MeshEntry>();
         bool isComplete = await cluster.Agent(set).CanDetectFilteringAsync(set.Consul!.Members, cancellationToken);
-        foreach (ResourceKind kind in ResourceKind.All)
+        foreach (ResourceKind kind in ResourceKind.All.Where(static kind => kind.HasEntry))
         {
             if (!isComplete)
             {

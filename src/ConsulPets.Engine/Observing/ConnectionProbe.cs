@@ -6,16 +6,6 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static class ConnectionProbe
 {
-    // Consul waits for the first byte of a connection that it has accepted, so that only the timeout ends the command.
-    // Consul's UBI image lacks nc.
-    private const string Script =
-        """if command -v bash > /dev/null; then set -- bash -c 'exec cat < "/dev/tcp/$0/$1"' "$1" "$2"; """
-        + """
-            else set -- nc "$1" "$2"; fi
-            sleep 1.2 | timeout 1 "$@" > /dev/null 2>&1
-            echo $?
-            """;
-
     /// <summary>
     /// Returns the name of the connecting server if <paramref name="server"/> closes its connection. Null if the
     /// connection stays open, or if the probe cannot run.
@@ -46,7 +36,7 @@ internal static class ConnectionProbe
                 [
                     "sh",
                     "-c",
-                    Script.ReplaceLineEndings("\n"),
+                    ShellScript.ReadWithoutComments("connection-probe.sh"),
                     "sh",
                     member.Address,
                     member.Tags.GetValueOrDefault("port", "8300"),

@@ -43,6 +43,9 @@ internal sealed class DataSource
 
     public ObservedConsul Consul { get; }
 
+    /// <summary>Null unless the servers run Consul Enterprise.</summary>
+    public KeyScope? Scope { get; set; }
+
     public DataLocation Location =>
         field ??= new DataLocation
         {
@@ -68,6 +71,10 @@ internal sealed class DataSource
 
     /// <summary>The memory that the server has for the next read.</summary>
     public long FreeMemory => server is var (reader, pod) ? reader.GetFreeMemory(pod) : long.MaxValue;
+
+    /// <summary>Returns the part of a list that is in <see cref="Scope"/>.</summary>
+    public DataList Narrow(DataList list) =>
+        Scope is null ? list : list with { Path = $"{list.Path}{(list.Path.Contains('?') ? null : '?')}{Scope.Query}" };
 
     /// <inheritdoc cref="LargeReader.EstimateSizesAsync"/>
     public async Task<DataSizes?> EstimateSizesAsync(CancellationToken cancellationToken) =>

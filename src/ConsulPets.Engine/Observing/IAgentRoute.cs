@@ -10,6 +10,6 @@ internal interface IAgentRoute
     /// </summary>
     string? FindTokenProblem(ObservedWorkload workload);
 
-    /// <summary>Returns whether the environment has a token that the set does not receive.</summary>
-    bool WithholdsToken(ObservedWorkload workload);
+    /// <summary>Returns why the set does not receive the token in the environment, or null.</summary>
+    WithheldToken? FindWithheldToken(ObservedWorkload workload);
 }

@@ -1,6 +1,6 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Finds out why a list that a user has asked for can be incomplete or outdated.</summary>
+/// <summary>Finds out why a list that a user has asked for can be incomplete.</summary>
 internal static class ListCaveats
 {
     /// <summary>Returns a warning if ACLs hide items, or if Consul cannot report that. Otherwise, null.</summary>
@@ -30,10 +30,4 @@ internal static class ListCaveats
         );
         return allowsByDefault ? null : $"ACLs can hide {items} of {source.Name} from this request. {Remedy}";
     }
-
-    /// <summary>Returns a warning if the servers have no leader. Otherwise, returns null.</summary>
-    public static string? FindOutdated(DataSource source) =>
-        source.Consul.HasLeader
-            ? null
-            : $"{source.Name} has no leader, so the results come from one server, and can be outdated.";
 }

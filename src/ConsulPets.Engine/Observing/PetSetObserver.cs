@@ -217,7 +217,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             ConsulRefusal = ToFailure(consulRefusal),
             ConsulFailure = ToFailure(failure),
             TokenProblem = tokenProblem,
-            IsTokenWithheld = cluster.Route?.WithholdsToken(workload) == true,
+            WithheldToken = cluster.Route?.FindWithheldToken(workload),
             ConsulProblem = view is null ? (failure ?? consulRefusal)?.Message ?? noConsulReason : null,
         };
     }

@@ -223,6 +223,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         ProtectionPlanner.CheckUndo(observation.Workload, [.. stages], isRevisionInUse)?.Throw(target);
 
         JsonElement revisionJson = revisions.First(candidate => candidate.Name() == targetRevision.Name);
+        if (GetChartChecksum(revisionJson.GetProperty("data")) != GetChartChecksum(workloadJson))
+        {
+            throw RollbackRevision.RefuseChartSettings(workload, targetRevision.Number).ToException(target);
+        }
+
         JsonObject previousTemplate = CopyTemplate(revisionJson.GetProperty("data"));
         previousTemplate.Remove("$patch");
         foreach (string name in PodTemplateEditor.GetRequiredConfigMaps(previousTemplate))
@@ -449,4 +454,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             "Create the ConfigMap again, or choose another revision with -ToRevision.",
             $"{workload.Namespace}/{name}"
         );
+
+    private static string? GetChartChecksum(JsonElement workloadJson) =>
+        workloadJson.Template().Annotations().GetValueOrDefault(SetupKey.Checksum.Name);
 }

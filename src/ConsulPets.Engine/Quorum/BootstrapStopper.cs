@@ -14,9 +14,26 @@ internal sealed class BootstrapStopper(ClusterConnection cluster, ObservedWorklo
 {
     private const int MaxLogLines = 1000;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxBackOff = TimeSpan.FromMinutes(6);
     private readonly ConcurrentQueue<string> stoppedServers = new();
 
-    public IEnumerable<string> StoppedServers => stoppedServers;
+    /// <summary>Returns the servers that this class or their start guard has stopped, and that will start again.</summary>
+    public async Task<IEnumerable<string>> FindStoppedServersAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
+    {
+        List<string> names = [.. stoppedServers];
+        foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" }))
+        {
+            if (await cluster.ReadOptionalAsync(token => IsBlindAsync(pod, MaxBackOff, token), cancellationToken))
+            {
+                names.Add(pod.Name);
+            }
+        }
+
+        return names;
+    }
 
     /// <summary>Watches the servers while a repair runs, whose steps can take minutes.</summary>
     public async Task RunDuringAsync(Func<Task> repair, CancellationToken cancellationToken)
@@ -58,18 +75,10 @@ internal sealed class BootstrapStopper(ClusterConnection cluster, ObservedWorklo
             return;
         }
 
-        LogTail log = await LogStreams.ReadRecentAsync(
-            cluster.Api,
-            workload.Namespace,
-            pod,
-            LogTail.RecentWindow,
-            MaxLogLines,
-            IsLastPause,
-            cancellationToken
-        );
+        bool isBlind = await IsBlindAsync(pod, LogTail.RecentWindow, cancellationToken);
 
         // A server that has received the data meanwhile can be a voter.
-        if (log.Lines.Count == 0 || !await IsEmptyAsync(pod, cancellationToken))
+        if (!isBlind || !await IsEmptyAsync(pod, cancellationToken))
         {
             return;
         }
@@ -84,6 +93,20 @@ internal sealed class BootstrapStopper(ClusterConnection cluster, ObservedWorklo
             graceSeconds: 1
         );
         cluster.OnWritten?.Invoke($"{QuorumRepairStep.StopEmptyServer} {pod.Name}");
+    }
+
+    private async Task<bool> IsBlindAsync(ObservedPod pod, TimeSpan window, CancellationToken cancellationToken)
+    {
+        LogTail log = await LogStreams.ReadRecentAsync(
+            cluster.Api,
+            workload.Namespace,
+            pod,
+            window,
+            MaxLogLines,
+            IsLastPause,
+            cancellationToken
+        );
+        return log.Lines.Count > 0;
     }
 
     private async Task<bool> IsEmptyAsync(ObservedPod pod, CancellationToken cancellationToken) =>

@@ -32,6 +32,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     private bool isRestarting;
     private bool hasEnded;
     private RaftLog? confirmedLogEnd;
+    private string?[] missingVoters = [];
     private ObservedPod? podWithPeersFile;
     private string? serverRelyingOnGuard;
     private SurvivorData? data;
@@ -84,6 +85,15 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             cancellationToken
         );
         onlyRejoins = QuorumRepairPlanner.OnlyRejoins(observation);
+        IReadOnlyList<ObservedServer> servers = observation.Set.Servers;
+        missingVoters = workload.ChoosesNodeId
+            ? []
+            :
+            [
+                .. servers
+                    .SelectMany(static server => server.Voters)
+                    .Except(servers.Select(static server => server.NodeId)),
+            ];
         bool writesWorkload = !firstDecision.IsDone && !onlyRejoins;
         if (
             writesWorkload
@@ -198,6 +208,16 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             return await WriteAsync(step, decision, observation, cancellationToken);
         }
 
+        // Clients can have written more to a new cluster than the survivor's log had.
+        if (
+            observation.RecoveryServer is not null
+            && await new DataHistoryReader(cluster, observation.Set).FindLossWithSurvivorsAsync(cancellationToken)
+                is { } loss
+        )
+        {
+            QuorumRepairPlanner.RefuseNewCluster(workload, loss.ToCause(workload).Detail).Throw(workload.FullName);
+        }
+
         var corrector = new CatalogCorrector(cluster, workload)
         {
             OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server),
@@ -273,9 +293,10 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             Set = set with { LostServers = LostServers },
             RecoveryServer = serverUnderRepair,
             SurvivorIndex = confirmedLogEnd?.Index ?? (serverUnderRepair is null ? null : FindSurvivorIndex(json)),
+            MissingVoters = missingVoters,
             HasPeersFile = hasPeersFile,
             IsSaved = Data.IsSaved,
-            UnblockedServers = [.. fixedServers.Union(stopper.StoppedServers)],
+            UnblockedServers = [.. fixedServers.Union(await stopper.FindStoppedServersAsync(set, cancellationToken))],
             ServersWithOtherFault = await FindServersWithOtherFaultAsync(set, cancellationToken),
             GossipKeys = gossipKeys,
             Bootstrap = set.Consul is { HasLeader: true }

@@ -66,7 +66,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
         });
         string?[] parts =
         [
-            $"{instance.Service} at {instance.Address}:{instance.Port} on the node {instance.Node}",
+            $"{instance.Service} at {NetworkAddress.Join(instance.Address, instance.Port)} on the node {instance.Node}",
             instance.IsTransparent ? "transparent" : null,
             .. instance.Upstreams.Select(static upstream => $"upstream {upstream.Target} on port {upstream.Port}"),
             .. checks,

@@ -36,11 +36,12 @@ internal static partial class ConsulAddressFinder
         {
             string value = variables.GetValueOrDefault(name, string.Empty);
             bool isPortGuessed = false;
-            if (name.EndsWith("_HOST", StringComparison.Ordinal) && !HasPort().IsMatch(value))
+            bool isBareIPv6 = value is [not '[', ..] && Uri.CheckHostName(value) == UriHostNameType.IPv6;
+            if (name.EndsWith("_HOST", StringComparison.Ordinal) && (isBareIPv6 || !HasPort().IsMatch(value)))
             {
                 string? port = variables.GetValueOrDefault($"{name[..^"HOST".Length]}PORT");
                 isPortGuessed = port is null;
-                value += ":" + (port ?? "8500");
+                value = isBareIPv6 ? NetworkAddress.Join(value, port ?? "8500") : $"{value}:{port ?? "8500"}";
             }
 
             if (Parse(name, value) is { } address)

@@ -23,7 +23,7 @@ internal sealed class InstanceReader(DataSource source)
 
         string listed = consulNamespace is null ? "one namespace" : $"the namespace '{consulNamespace}'";
         return $"The results for {source.Name} cover only {listed} of Consul Enterprise. "
-            + "To list another namespace, specify a token of that namespace with -Token.";
+            + "To list another namespace, set CONSUL_NAMESPACE, or specify a token of that namespace with -Token.";
     }
 
     /// <summary>Returns a warning if ACLs can have hidden a part of any response. Otherwise, returns null.</summary>
@@ -99,7 +99,7 @@ internal sealed class InstanceReader(DataSource source)
         // One service can have nearly all instances.
         (JsonElement list, bool isFiltered) = await source.ReadAsync(
             static sizes => sizes.Catalog,
-            agent => agent.ReadInstancesAsync(name, ofMesh, string.Empty, cancellationToken),
+            agent => agent.ReadInstancesAsync(name, ofMesh, source.Scope?.Query ?? string.Empty, cancellationToken),
             cancellationToken
         );
         isAnyFiltered |= isFiltered;
@@ -184,7 +184,7 @@ internal sealed class InstanceReader(DataSource source)
     {
         ListOutcome outcome = await source.ReadAsync(
             size,
-            agent => agent.StreamListAsync(list, stale: true, onItem, cancellationToken),
+            agent => agent.StreamListAsync(source.Narrow(list), stale: true, onItem, cancellationToken),
             cancellationToken
         );
         isAnyFiltered |= outcome.IsFiltered;

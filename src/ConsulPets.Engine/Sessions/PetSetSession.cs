@@ -20,6 +20,9 @@ internal sealed record SessionRequest(
 {
     public bool IsViaSpecified { get; init; }
 
+    /// <summary>Whether the token is for this set. A token from the environment can be for any cluster.</summary>
+    public bool IsTokenSpecified { get; init; } = true;
+
     /// <summary>Set if the session is the default only until the user switches the context.</summary>
     public ContextWatch? ContextWatch { get; init; }
 
@@ -118,6 +121,7 @@ internal sealed class PetSetSession : IDisposable
         }
 
         var credentials = new PetSetCredentials(api, workload);
+        bool isFromEnvironment = token is null && !request.IsTokenSpecified;
         token ??= request.Token;
         AgentConnection agent =
             request.Via == ConsulRoute.ApiProxy
@@ -131,6 +135,7 @@ internal sealed class PetSetSession : IDisposable
                 );
         agent.OnResponse = () => lastServer = pod.Name;
         agent.OmitsPassword = request.OmitsPassword;
+        agent.PodThatNeedsAcls = isFromEnvironment ? pod : null;
         return agent;
     }
 
@@ -161,7 +166,8 @@ internal sealed class PetSetSession : IDisposable
         CancellationToken cancellationToken
     )
     {
-        string? token = request.Token ?? await credentials.GetTokenAsync(cancellationToken);
+        string? token = request.IsTokenSpecified || consul.HasAcls ? request.Token : null;
+        token ??= await credentials.GetTokenAsync(cancellationToken);
         ConsulTls? tls = null;
         if (Port!.PassesTls)
         {

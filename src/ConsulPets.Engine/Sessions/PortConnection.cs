@@ -6,11 +6,14 @@ using ConsulPets.Sessions;
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>
-/// Forwards one connection of a local port. It follows the HTTP messages, to check the host name of each request, and
+/// Forwards one connection of a local port. It follows the HTTP messages, to check the sender of each request, and
 /// to know whether a client that has stopped sending still waits for a response.
 /// </summary>
 internal sealed class PortConnection
 {
+    private const string OtherUserProblem =
+        "This port belongs to another user of this computer, and Consul has not confirmed that it requires a token.";
+
     private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(5);
 
     // A client that has left looks like one that half-closes, so a silent server must not keep the connection. Consul
@@ -113,13 +116,15 @@ internal sealed class PortConnection
             return null;
         }
 
+        bool isFromOtherUser = SocketOwner.IsOtherUser(client.Socket);
         try
         {
             while (await requests.ReadHeadAsync(cancellationToken) is { } request)
             {
-                if (HostRules.FindPublicName(request) is { } name && !await RequiresTokenAsync(cancellationToken))
+                string? problem = isFromOtherUser ? OtherUserProblem : HostRules.FindProblem(request);
+                if (problem is not null && !await RequiresTokenAsync(cancellationToken))
                 {
-                    return new Refusal("403 Forbidden", HostRules.DescribeRefusal(name));
+                    return new Refusal("403 Forbidden", problem);
                 }
 
                 HttpBody body = request.GetRequestBody();

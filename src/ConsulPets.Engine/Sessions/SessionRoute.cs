@@ -30,11 +30,20 @@ internal sealed class SessionRoute(
     public string? FindTokenProblem(ObservedWorkload workload) =>
         credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
-    public bool WithholdsToken(ObservedWorkload workload) =>
-        token is null
-        && FindSession(workload) is null
-        && ConsulAddress.HasTokenInEnvironment
-        && IsUntrustedNamespace(workload.Namespace);
+    public WithheldToken? FindWithheldToken(ObservedWorkload workload)
+    {
+        if (token is not null || FindSession(workload) is not null || !ConsulAddress.HasTokenInEnvironment)
+        {
+            return null;
+        }
+
+        if (!ConsulAddress.IsEnvironmentFor(null))
+        {
+            return WithheldToken.ForAddress;
+        }
+
+        return IsUntrustedNamespace(workload.Namespace) ? WithheldToken.ForNamespace(workload.Namespace) : null;
+    }
 
     public AgentConnection Connect(ObservedWorkload workload, ObservedPod pod)
     {
@@ -68,7 +77,9 @@ internal sealed class SessionRoute(
             static (_, set) => new PetSetCredentials(set.api, set.workload),
             (api, workload)
         );
-        return AgentConnection.ThroughApiServer(api, workload.Namespace, pod, aclToken, setCredentials);
+        var agent = AgentConnection.ThroughApiServer(api, workload.Namespace, pod, aclToken, setCredentials);
+        agent.PodThatNeedsAcls = token is null ? pod : null;
+        return agent;
     }
 
     private PetSetSession? FindSession(ObservedWorkload workload) =>

@@ -37,6 +37,42 @@ internal static class SnapshotFile
     }
 
     /// <summary>
+    /// The folder for safety copies. The current folder can be read-only, or a checkout that a pipeline publishes.
+    /// </summary>
+    public static string UserFolder =>
+        Path.GetFullPath(
+            Path.Combine(
+                Environment.GetFolderPath(
+                    Environment.SpecialFolder.LocalApplicationData,
+                    Environment.SpecialFolderOption.DoNotVerify
+                ),
+                "ConsulPets",
+                "snapshots"
+            )
+        );
+
+    /// <summary>Creates a default folder.</summary>
+    /// <param name="parameter">The parameter that selects another folder.</param>
+    /// <exception cref="ConsulPetsException">SnapshotUnwritable.</exception>
+    public static void CreateFolder(string folder, string parameter)
+    {
+        try
+        {
+            Directory.CreateDirectory(folder);
+        }
+        catch (Exception exception) when (UserFile.IsFileError(exception))
+        {
+            throw new ConsulPetsException(
+                ErrorId.SnapshotUnwritable,
+                $"Cannot create the folder '{folder}' for a copy of the data. {exception.Message}",
+                $"Specify a folder that you can write to with -{parameter}.",
+                folder,
+                exception
+            );
+        }
+    }
+
+    /// <summary>
     /// Returns the path for a new snapshot. In an existing folder, the file gets the name and the time.
     /// </summary>
     public static string ResolvePath(string path, string name) =>

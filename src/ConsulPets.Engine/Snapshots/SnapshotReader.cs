@@ -37,6 +37,8 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
     private long archiveSize = 2 * BlockBytes;
     private string? datacenter;
     private MeshCASettings? caSettings;
+    private string? trustDomain;
+    private string[] serverIds = [];
     private Version? newestVersion;
     private int serviceCount;
 
@@ -103,6 +105,9 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
                         JsonElement root = document.RootElement;
                         metadata = Decode(() =>
                             (root.Number("Index") ?? 0, root.Number("Term") ?? 0, root.Number("Size"), root.Text("ID"))
+                        );
+                        serverIds = Decode(() =>
+                            root.Items("Configuration", "Servers").Select(static server => server.Text("ID")).ToArray()
                         );
                     }
 
@@ -200,7 +205,9 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
             }
             else if (type == SnapshotRecordType.MeshCAConfiguration)
             {
-                caSettings = MeshCAJson.ParseSettings(JsonSerializer.SerializeToElement(reader.ReadJson()));
+                JsonElement configuration = JsonSerializer.SerializeToElement(reader.ReadJson());
+                caSettings = MeshCAJson.ParseSettings(configuration);
+                trustDomain = configuration.TextOrNull("ClusterID") is [_, ..] cluster ? $"{cluster}.consul" : null;
             }
             else if (type == SnapshotRecordType.ConfigEntry)
             {
@@ -299,6 +306,8 @@ internal sealed class SnapshotReader(Func<MessagePackReader, Task>? onKey, Actio
             Datacenter = datacenter,
             ConsulVersion = newestVersion,
             Servers = servers,
+            ServerIds = serverIds,
+            TrustDomain = trustDomain,
             Records = recordCounts,
             EntryKinds = entryKinds,
             Services = serviceCount,

@@ -45,6 +45,11 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             cancellationToken
         );
         firstDecision.Refusal?.Throw(Workload.FullName);
+        if (observation.State is null)
+        {
+            await CheckExposureAsync(observation.Set, cancellationToken);
+        }
+
         if (request.Backup is not null && observation.State is null)
         {
             DataLoss? currentLoss = await FindLossAsync(observation.Set, cancellationToken);
@@ -121,6 +126,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await TestAsync(cancellationToken);
                 break;
             case RestoreStep.Save:
+                // The plan does not know the content of a backup.
+                await CheckExposureAsync(set, cancellationToken);
                 await SaveSurvivorAsync(set, cancellationToken);
                 PreviousSnapshot = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(
                     request.PreviousPath,
@@ -138,6 +145,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                     Snapshot = RestoreState.GetSnapshotId(request.Snapshot),
                     Checksum = request.Snapshot.Checksum,
                     Previous = $"{request.PreviousPath} on {Environment.MachineName}",
+                    KeepsLoss = loss?.IsRepairedBy(request.Time) is false ? true : null,
                 };
                 await WriteStateAsync(state, cancellationToken);
                 break;
@@ -176,7 +184,10 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 RestoredSet = set;
                 TokenNotes = await tokens.DescribeChangesAsync(leader, cancellationToken);
 
-                await AcceptLossAsync(set, cancellationToken);
+                if (observation.State?.KeepsLoss is not true)
+                {
+                    await AcceptLossAsync(set, cancellationToken);
+                }
 
                 // The restored data can also contain a marker. This write succeeds only if a majority of the servers
                 // has the data.
@@ -192,17 +203,48 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     }
 
     private Task<DataLoss?> FindLossAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        new DataHistoryReader(Cluster, set).FindLossAsync(cancellationToken);
+        new DataHistoryReader(Cluster, set) { AsksAllServers = true }.FindLossAsync(cancellationToken);
+
+    private async Task CheckExposureAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        ExposureRules.CheckAcls(request, set)?.Throw(Workload.FullName);
+        if (!ExposureRules.CanTakeOver(request, set))
+        {
+            return;
+        }
+
+        ConsulClient leader = GetLeaderClient(set);
+        var destination = new RestoreDestination(
+            await Cluster.ReadEvidenceAsync(leader.FindMeshCASettingsAsync, cancellationToken),
+            await leader.HasPeeringAsync(cancellationToken),
+            (await leader.ReadOriginAsync(cancellationToken)).TrustDomain
+        );
+        DataLoss? currentLoss = await FindLossAsync(set, cancellationToken);
+        ExposureRules.CheckTakeOver(request, set, destination, currentLoss)?.Throw(Workload.FullName);
+    }
 
     // The restore overwrites that copy too, and the snapshot of the leader does not have it.
     private async Task SaveSurvivorAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         loss = await FindLossAsync(set, cancellationToken);
-        if (loss is { Survivors.Count: > 0 })
+
+        // The file can be that copy. With ACLs, the survivor can reject the token of the new cluster.
+        bool isFromSurvivor =
+            request.Time >= loss?.Time && loss.SurvivorDomain is { } domain && domain == request.Snapshot.TrustDomain;
+        if (loss is not { Survivors.Count: > 0 } || isFromSurvivor)
+        {
+            return;
+        }
+
+        try
         {
             string path = Path.ChangeExtension(request.PreviousPath, "survivor.snap");
             var saver = new SnapshotSaver(Cluster, Workload, stale: true);
             SurvivorSnapshot = await saver.SaveAsync(path, overwrites: false, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (request.Force && !exception.EndsCommand)
+        {
+            Cluster.OnWarning?.Invoke($"Cannot save the data of the surviving server. {exception.Message}");
         }
     }
 
@@ -210,12 +252,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     // looks like a new start.
     private async Task AcceptLossAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        if (loss is not null && !loss.IsRepairedBy(request.Time))
-        {
-            return;
-        }
-
-        DataLoss? handledLoss = await FindLossAsync(set, cancellationToken) ?? loss;
+        DataHistory history = await new DataHistoryReader(Cluster, set).ReadAsync(cancellationToken);
+        DataLoss? handledLoss = DataLoss.Find(set, history) ?? loss ?? DataLoss.FindUnnoticed(history);
         if (handledLoss is { Time: not null })
         {
             await Cluster.AnnotateAsync(

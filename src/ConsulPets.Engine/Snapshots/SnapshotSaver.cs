@@ -41,9 +41,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 );
                 if (sources.MissingData is { } gap)
                 {
-                    cluster.OnWarning?.Invoke(
-                        $"The snapshot is incomplete: {gap}, and no server has all data. See {DataComparison.Runbook}."
-                    );
+                    cluster.OnWarning?.Invoke($"The snapshot is incomplete: {gap}. See {DataComparison.Runbook}.");
                 }
 
                 return snapshot with

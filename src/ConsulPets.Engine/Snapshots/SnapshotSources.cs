@@ -77,9 +77,11 @@ internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsS
         CancellationToken cancellationToken
     )
     {
-        if (await new DataHistoryReader(cluster, set).FindLossWithSurvivorsAsync(cancellationToken) is { } loss)
+        var history = new DataHistoryReader(cluster, set) { AsksAllServers = IsStale };
+        if (await history.FindLossWithSurvivorsAsync(cancellationToken) is { } loss)
         {
-            return IsStale ? LimitTo(loss.Survivors) : this;
+            string lostData = $"the leader has started empty, and only -Stale saves the data of {loss.Survivors[0]}";
+            return IsStale ? LimitTo(loss.Survivors) : this with { MissingData = lostData };
         }
 
         DataSurvey? survey = await DataSurveyor.SurveyEntriesAsync(cluster, set, cancellationToken);
@@ -92,7 +94,7 @@ internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsS
         string[] completeServers = [.. comparison.ComparedServers.Except(comparison.IncompleteServers)];
         if (completeServers.Length == 0)
         {
-            return this with { MissingData = gap };
+            return this with { MissingData = $"{gap}, and no server has all data" };
         }
 
         cluster.OnVerbose?.Invoke($"{gap}, so the snapshot comes from {completeServers[0]}");

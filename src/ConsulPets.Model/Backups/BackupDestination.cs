@@ -20,6 +20,26 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     /// </summary>
     public bool? IsEncrypted { get; init; }
 
+    /// <summary>Returns whether this destination can get unencrypted backups that the present one does not get.</summary>
+    public bool StartsPlainUploads(BackupDestination? current)
+    {
+        bool endsEncryption = current?.IsEncrypted is true && IsEncrypted is false;
+        return IsEncrypted is not true && (current?.Path != Path || endsEncryption);
+    }
+
+    /// <summary>Returns the refusal of such a destination.</summary>
+    public PlanRefusal RefusePlainUploads() =>
+        new(
+            ErrorId.BackupNotEncrypted,
+            $"Each backup would be uploaded {Describe()}. Everyone who can read it gets all keys and ACL tokens.",
+            $"Add these entries to the Secret '{Secret}', and specify -Destination safe:consul\n"
+                + "  RCLONE_CONFIG_SAFE_TYPE=crypt\n"
+                + $"  RCLONE_CONFIG_SAFE_REMOTE={Path}\n"
+                + "  RCLONE_CONFIG_SAFE_PASSWORD=<the output of 'rclone obscure' for your password>\n"
+                + "Keep the password outside the cluster. "
+                + "If the storage protects the backups well enough, add -AllowUnencrypted instead."
+        );
+
     /// <summary>Returns "to safe:consul with encryption".</summary>
     public string Describe() =>
         IsEncrypted switch

@@ -6,6 +6,9 @@ namespace ConsulPets.Consul;
 internal sealed record KeyScope(string Partition, string Namespace)
 {
     public static readonly KeyScope Default = new("default", "default");
+
+    /// <summary>The scope as the end of a URL's query.</summary>
+    public string Query => $"&ns={Uri.EscapeDataString(Namespace)}&partition={Uri.EscapeDataString(Partition)}";
 }
 
 /// <summary>An entry of Consul's key/value store.</summary>
@@ -17,6 +20,13 @@ internal sealed record KeyEntry(string Name, byte[] Value)
 
     // Field names, numbers, and the scope.
     private const int OperationBytes = 320;
+
+    // A longer name is probably a file with values, which a script has passed by mistake.
+    private const int MaxShownLength = 200;
+    private const int ShownStart = 30;
+
+    /// <summary>Whether a message can quote the whole name.</summary>
+    public bool IsShownWhole => Name.Length <= (Name.Contains('\n') ? ShownStart : MaxShownLength);
 
     public ulong Flags { get; init; }
 
@@ -51,11 +61,14 @@ internal sealed record KeyEntry(string Name, byte[] Value)
     public bool HasContentOf(KeyEntry? other) =>
         other is not null && Flags == other.Flags && Value.AsSpan().SequenceEqual(other.Value);
 
-    /// <summary>Returns the name without characters that control a terminal.</summary>
-    public override string ToString() =>
-        string.Concat(
-            Name.Select(static character =>
+    /// <summary>Returns the name for a message: without characters that control a terminal, and not too long.</summary>
+    public override string ToString()
+    {
+        string start = IsShownWhole ? Name : $"{Name[..ShownStart]}...";
+        return string.Concat(
+            start.Select(static character =>
                 char.IsControl(character) ? $"\\x{(int)character:x2}" : character.ToString()
             )
         );
+    }
 }

@@ -20,10 +20,11 @@ internal sealed record ObservedMember(
     public bool IsReadReplica => (Tags.ContainsKey("read_replica") || Tags.ContainsKey("nonvoter")) && IsEnterprise;
 
     /// <summary>The address as Raft writes it: <c>10.244.1.7:8300</c>, or <c>[fd00::7]:8300</c>.</summary>
-    public string? RaftAddress => Tags.GetValueOrDefault("port") is { Length: > 0 } port ? $"{Host}:{port}" : null;
+    public string? RaftAddress =>
+        Tags.GetValueOrDefault("port") is { Length: > 0 } port ? NetworkAddress.Join(Address, port) : null;
 
     /// <summary>The address as gossip writes it: <c>10.244.1.7:8301</c>, or <c>[fd00::7]:8301</c>.</summary>
-    public string GossipAddress => $"{Host}:{Port}";
+    public string GossipAddress => NetworkAddress.Join(Address, Port);
 
     /// <summary>The Consul version without the commit: <c>1.8.7</c>.</summary>
     public string Build => Tags.GetValueOrDefault("build", string.Empty).Split(':')[0];
@@ -44,6 +45,4 @@ internal sealed record ObservedMember(
     }
 
     public string Datacenter => Tags.GetValueOrDefault("dc", string.Empty);
-
-    private string Host => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address;
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -133,15 +134,23 @@ internal sealed partial class SecretFilter
         && !SecretPatterns.IsHarmless(value)
         && !name.StartsWith("consulpets.io/", StringComparison.Ordinal);
 
-    // Copies a JSON value, and transforms each string in it. The transformation gets the field's name and value.
+    // Copies a JSON value, and transforms each string and number in it. The transformation gets the field's name and value.
     private static JsonNode? Map(JsonNode? node, string name, Func<string, string, string> transform) =>
         node switch
         {
             JsonObject map => MapObject(map, name, transform),
             JsonArray list => MapArray(list, name, transform),
             JsonValue value when value.TryGetValue(out string? text) => transform(name, text),
+            JsonValue number when number.GetValueKind() == JsonValueKind.Number => MapNumber(number, name, transform),
             _ => node?.DeepClone(),
         };
+
+    // A number stays a number, unless it is hidden.
+    private static JsonNode MapNumber(JsonValue number, string name, Func<string, string, string> transform)
+    {
+        string text = number.ToJsonString();
+        return transform(name, text) == SecretPatterns.Hidden ? SecretPatterns.Hidden : number.DeepClone();
+    }
 
     private static JsonObject MapObject(JsonObject map, string name, Func<string, string, string> transform)
     {

@@ -27,6 +27,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ObjectNotFound)]
     BackupNotEnabled,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    BackupNotEncrypted,
+
     [ErrorKind(ErrorKind.ResourceExists)]
     BackupNotManaged,
 
@@ -77,6 +80,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.ConnectionError)]
     ClusterUnreachable,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ComparisonIncomplete,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ConfirmationRequired,
@@ -444,6 +450,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ObjectNotFound)]
     RevisionNotFound,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    RollbackNeedsHelm,
+
     [ErrorKind(ErrorKind.InvalidData)]
     SecretIncomplete,
 
@@ -523,10 +532,16 @@ public enum ErrorId
     SnapshotKeyNotRestored,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
+    SnapshotNeedsAcls,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
     SnapshotNotRestored,
 
     [ErrorKind(ErrorKind.InvalidData)]
     SnapshotNotSupported,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    SnapshotOfOtherCluster,
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     SnapshotOfOtherDatacenter,

@@ -8,7 +8,7 @@ internal static class InvisibleCharacter
     /// <summary>Returns "the invisible character U+0009 (tab)" for the first such character, or null.</summary>
     public static string? Find(string? text) => text?.Where(IsInvisible).Select(Describe).FirstOrDefault();
 
-    private static bool IsInvisible(char character)
+    public static bool IsInvisible(char character)
     {
         bool isUnusualSpace = character != ' ' && char.IsWhiteSpace(character);
         return isUnusualSpace

@@ -10,6 +10,9 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
     /// <summary>Whether the name is from Consul. A person can type a leading slash that is not part of it.</summary>
     public bool HasExactName { get; init; }
 
+    /// <summary>Whether the key is from a row that repeats the header of its table.</summary>
+    public bool IsHeader { get; init; }
+
     /// <summary>Where the key was read, and its index at that time. Null if it is not a live key.</summary>
     public (DataLocation Location, long Index)? LastRead { get; init; }
 
@@ -45,6 +48,11 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
     /// <param name="isOwnSet">Whether the target is the set from which the key was read.</param>
     public KeyState Compare(KeyEntry? currentKey, bool isOwnSet, bool force, long maxValueBytes)
     {
+        if (IsHeader && currentKey is null && !force)
+        {
+            return KeyState.Header;
+        }
+
         KeyState state = KeyRestoreRules.Compare(ToEntry(currentKey), currentKey);
         if (state == KeyState.Rejected)
         {
@@ -70,6 +78,11 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
         if (Value?.Length > maxValueBytes)
         {
             return KeyState.TooLarge;
+        }
+
+        if (state == KeyState.New && !force && !HasExactName && LikelyKeyName.Find(Name) != Name)
+        {
+            return KeyState.Misnamed;
         }
 
         if (state is KeyState.New or KeyState.Unsupported)

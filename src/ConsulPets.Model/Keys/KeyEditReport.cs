@@ -33,7 +33,21 @@ internal sealed class KeyEditReport(string target, bool deletes)
             "a value of this size needs a URL, and a URL cannot contain this name",
             "Write the value under another name."
         ),
-        [KeyState.Rejected] = ("invalid name", "Consul rejects its name", "Specify another name."),
+        [KeyState.Rejected] = (
+            "invalid name",
+            "Consul rejects its name",
+            "Specify another name. To delete an old key with this name, use 'consul kv delete'."
+        ),
+        [KeyState.Misnamed] = (
+            "misleading name",
+            "applications that read a similar name would not find this new key",
+            "Correct the name. To create the key anyway, use -Force."
+        ),
+        [KeyState.Header] = (
+            "repeated header",
+            "its row repeats the header of the table",
+            "Remove that row. To create the key anyway, use -Force."
+        ),
     };
 
     private readonly Dictionary<string, KeyState> states = [];
@@ -97,10 +111,22 @@ internal sealed class KeyEditReport(string target, bool deletes)
         select new ConsulPetsException(
             key.Value == KeyState.Missing ? ErrorId.KeyNotFound : ErrorId.KeyNotChanged,
             $"Cannot {(deletes ? "delete" : "write")} the key '{new KeyEntry(key.Key, [])}' of {target}, "
-                + $"because {refusal.Problem}.",
+                + $"because {refusal.Problem}.{DescribeName(key.Key, key.Value)}",
             refusal.Action,
             key.Key
         );
+
+    private static string? DescribeName(string name, KeyState state)
+    {
+        string likelyName = LikelyKeyName.Find(name);
+        if (state is not (KeyState.Misnamed or KeyState.Rejected) || likelyName == name)
+        {
+            return null;
+        }
+
+        string? cause = InvisibleCharacter.Find(name) is { } character ? $" The name has {character}." : null;
+        return $"{cause} Did you mean '{new KeyEntry(likelyName, [])}'?";
+    }
 
     private static string ListKeys(Dictionary<string, KeyState> keys, Func<KeyState, string> getLabel)
     {

@@ -21,6 +21,12 @@ internal sealed record NetworkAddress(IPAddress Value)
         return new NetworkAddress(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
     }
 
+    /// <summary>Returns <c>host:port</c>, with brackets around an IPv6 address.</summary>
+    public static string Join<TPort>(string? host, TPort port) =>
+        host is [not '[', ..] && host.Contains(':')
+            ? FormattableString.Invariant($"[{host}]:{port}")
+            : FormattableString.Invariant($"{host}:{port}");
+
     /// <summary>
     /// Returns whether two Pods of one cluster can have these addresses: they share a /16 of IPv4, or a /48 of IPv6.
     /// </summary>

@@ -79,7 +79,7 @@ internal sealed record MeshFaults(MeshView View)
             .Where(entry => entry.Owner is not null && entry.Owner == view.Datacenter)
             .Select(static entry => entry.Id);
         IEnumerable<MeshResource> differingResources = resources
-            .Where(static resource => resource.IsSynced is true)
+            .Where(static resource => resource is { IsSynced: true, Kind.HasEntry: true })
             .Where(resource => !resource.Matches(entriesById[resource.EntryId].FirstOrDefault()));
         IEnumerable<string> declaredIds = resources.Select(static resource => resource.EntryId);
         IEnumerable<string> orphanedIds = ownedIds.Except(declaredIds, StringComparer.OrdinalIgnoreCase);

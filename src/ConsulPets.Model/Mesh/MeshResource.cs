@@ -11,6 +11,9 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
     public const string Group = "consul.hashicorp.com";
     public const string Version = "v1alpha1";
 
+    // A peering is no config entry, and the Community edition rejects a request for the entries of Enterprise.
+    private const string NoEntry = "";
+
     public static readonly ResourceKind Intentions = new(
         "ServiceIntentions",
         "serviceintentions",
@@ -30,7 +33,15 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
         new("IngressGateway", "ingressgateways", "ingress-gateway", HasSameFields: false),
         new("TerminatingGateway", "terminatinggateways", "terminating-gateway", HasSameFields: false),
         new("JWTProvider", "jwtproviders", "jwt-provider", HasSameFields: false),
+        new("PeeringAcceptor", "peeringacceptors", NoEntry),
+        new("PeeringDialer", "peeringdialers", NoEntry),
+        new("SamenessGroup", "samenessgroups", NoEntry),
+        new("ControlPlaneRequestLimit", "controlplanerequestlimits", NoEntry),
+        new("RateLimit", "ratelimits", NoEntry),
     ];
+
+    /// <summary>Whether resources are compared with Consul. Otherwise, only their condition 'Synced' counts.</summary>
+    public bool HasEntry => Entry != NoEntry;
 
     public static ResourceKind? FindByEntryKind(string kind) =>
         All.FirstOrDefault(resourceKind => resourceKind.Entry == kind);

@@ -54,6 +54,9 @@ internal sealed record ObservedWorkload
     /// <summary>Whether the template is from HashiCorp's Helm chart.</summary>
     public bool IsFromChart => TemplateLabels.GetValueOrDefault("chart") == "consul-helm";
 
+    /// <summary>The release name in the labels of the chart, also if another tool applies it.</summary>
+    public string? ChartRelease => TemplateLabels.GetValueOrDefault("release") ?? Release;
+
     /// <summary>The Secrets from the chart's value <c>server.extraVolumes</c>.</summary>
     public IReadOnlyList<string> ExtraSecrets { get; init; } = [];
 

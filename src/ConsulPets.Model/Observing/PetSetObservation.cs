@@ -84,11 +84,8 @@ internal sealed record PetSetObservation
     /// </summary>
     public string? TokenProblem { get; init; }
 
-    /// <summary>
-    /// Whether the environment has a token that the set did not receive, because only -AllNamespaces found its
-    /// namespace.
-    /// </summary>
-    public bool IsTokenWithheld { get; init; }
+    /// <summary>Why the set did not receive the token in the environment. Null if it did, or if there is none.</summary>
+    public WithheldToken? WithheldToken { get; init; }
 
     /// <summary>The missing permission, if the observation tolerates it.</summary>
     public ObservedFailure? ConsulRefusal { get; init; }

@@ -1,16 +1,27 @@
 namespace ConsulPets.Observing;
 
 /// <summary>Explains a denied request if the environment has a token that the set did not receive.</summary>
-internal static class WithheldToken
+/// <param name="Explanation">The reason, and what to do.</param>
+internal sealed record WithheldToken(string Explanation)
 {
-    private const string Reason =
-        "The token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE was withheld, "
-        + "because only -AllNamespaces found this namespace.";
+    private const string Subject = "The token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE was withheld";
 
-    /// <summary>Returns the reason, and what to do.</summary>
-    public static string Describe(ObservedWorkload set) =>
-        $"{Reason} If you trust the namespace, replace -AllNamespaces with -Namespace {set.Namespace}. "
-        + "Or specify a token with -Token.";
+    public static readonly WithheldToken ForAddress = new(
+        $"{Subject}, because it belongs to CONSUL_HTTP_ADDR. To send a token to this pet set, specify it with -Token."
+    );
+
+    public static WithheldToken ForNamespace(string name) =>
+        new(
+            $"{Subject}, because only -AllNamespaces found this namespace. "
+                + $"If you trust the namespace, replace -AllNamespaces with -Namespace {name}. "
+                + "Or specify a token with -Token."
+        );
+
+    /// <summary>Returns a note about the token that a command uses instead. Null if the set has none.</summary>
+    public string? DescribeReplacement(ObservedWorkload set) =>
+        set.Credentials.Token is { } secret
+            ? $"If the pet set has ACLs, the command uses the management token in the Secret '{secret.Name}'. {Explanation}"
+            : null;
 
     /// <summary>Returns whether a token could have avoided an error.</summary>
     public static bool CanCause(ErrorId error) =>
@@ -28,11 +39,11 @@ internal static class WithheldToken
         bool isDenied = observation.ConsulRefusal is { } refusal
             ? CanCause(refusal.ErrorId)
             : observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
-        return observation.IsTokenWithheld && isDenied ? Describe(observation.Workload) : null;
+        return isDenied ? observation.WithheldToken?.Explanation : null;
     }
 
     /// <summary>Returns an error with the reason, or unchanged if it is not about the token.</summary>
-    public static ConsulPetsException AddExplanation(ConsulPetsException error, ObservedWorkload set)
+    public ConsulPetsException AddExplanation(ConsulPetsException error, ObservedWorkload set)
     {
         if (!CanCause(error.ErrorId))
         {
@@ -45,7 +56,7 @@ internal static class WithheldToken
             return error;
         }
 
-        Advice advice = new Advice($"{Describe(set)} ") + error.Advice;
+        Advice advice = new Advice($"{Explanation} ") + error.Advice;
         return new ConsulPetsException(error.ErrorId, error.Message, advice, error.Target, error);
     }
 }

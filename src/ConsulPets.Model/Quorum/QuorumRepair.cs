@@ -49,6 +49,9 @@ internal sealed record QuorumRepairObservation
     /// <summary>The end of the log that the repair must keep. Null if no majority was lost, or if unknown.</summary>
     public long? SurvivorIndex { get; init; }
 
+    /// <summary>The node IDs of the voters that did not respond when the repair was planned.</summary>
+    public IReadOnlyList<string?> MissingVoters { get; init; } = [];
+
     /// <summary>Whether this server has a <c>peers.json</c> that it did not read yet. Null if unknown.</summary>
     public bool? HasPeersFile { get; init; } = false;
 

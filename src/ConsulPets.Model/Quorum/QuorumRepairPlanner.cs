@@ -233,7 +233,25 @@ internal static class QuorumRepairPlanner
         return new();
     }
 
-    // The log of a leader that continues the survivor's data is at least as long.
+    /// <summary>Refuses to call a set repaired whose leader has started empty.</summary>
+    /// <param name="evidence">Full sentences.</param>
+    public static PlanRefusal RefuseNewCluster(ObservedWorkload workload, string evidence)
+    {
+        string kind = workload.Kind.ToString().ToLowerInvariant();
+        Advice endRepair = Advice.Run(
+            "Then, to end the repair",
+            $"kubectl annotate {kind} {workload.Name} {UnfinishedOperation.RepairAnnotation}-"
+        );
+        return new PlanRefusal(
+            ErrorId.DataLost,
+            $"'{workload.Name}' has a leader, but not the data of the surviving server. {evidence}",
+            $"Restart no server, keep the files that the repair has saved, and follow {DataLossAdvice.Runbook}. "
+                + endRepair.Format(workload.Scope)
+        );
+    }
+
+    // The log of a leader that continues the survivor's data is at least as long. That of a voter that has returned
+    // lacks only what was never committed.
     private static PlanRefusal? CheckLeaderHasData(QuorumRepairObservation observation)
     {
         PetSetObservation set = observation.Set;
@@ -243,18 +261,10 @@ internal static class QuorumRepairPlanner
             return null;
         }
 
-        string kind = set.Workload.Kind.ToString().ToLowerInvariant();
-        Advice endRepair = Advice.Run(
-            "Then, to end the repair",
-            $"kubectl annotate {kind} {set.Workload.Name} {UnfinishedOperation.RepairAnnotation}-"
-        );
-        return new PlanRefusal(
-            ErrorId.ServerDataDiffers,
-            $"'{set.Workload.Name}' has a leader, but not the data of the surviving server. "
-                + Invariant($"The log of {leader.Pod} ends at index {log.Index}, and the survivor's ended at {index}. ")
-                + "Probably, empty servers have started a new cluster.",
-            $"Restart no server, and follow {DataLossAdvice.Runbook}. " + endRepair.Format(set.Workload.Scope)
-        );
+        string evidence =
+            Invariant($"The log of {leader.Pod} ends at index {log.Index}, and the survivor's ended at {index}. ")
+            + "Probably, empty servers have started a new cluster.";
+        return observation.MissingVoters.Contains(leader.NodeId) ? null : RefuseNewCluster(set.Workload, evidence);
     }
 
     // A server that has left Raft can have one other voter in its configuration.

@@ -60,7 +60,10 @@ internal static class ServiceRegistrationCheck
             return fault;
         }
 
-        string[] endpoints = [.. instances.Select(static instance => $"{instance.Address}:{instance.Port}")];
+        string[] endpoints =
+        [
+            .. instances.Select(static instance => NetworkAddress.Join(instance.Address, instance.Port)),
+        ];
         string summary = $"{Phrases.Count(instances.Length, "instance")}: {Phrases.List(endpoints)}.";
         return view.IsComplete
             ? CheckVerdict.Passed(summary)

@@ -44,7 +44,24 @@ internal static class HostRules
         return authorities.Select(GetName).FirstOrDefault(IsPublic);
     }
 
-    public static string DescribeRefusal(string name) =>
+    /// <summary>Returns why a web page can have sent a request. Null if it is from a program, or from Consul's UI.</summary>
+    public static string? FindProblem(HttpHead request)
+    {
+        if (FindPublicName(request) is { } name)
+        {
+            return DescribeRefusal(name);
+        }
+
+        string ownOrigin = $"http://{request.GetValues("Host").FirstOrDefault()}";
+        bool isForeign = request
+            .GetValues("Origin")
+            .Any(origin => !origin.Equals(ownOrigin, StringComparison.OrdinalIgnoreCase));
+        return isForeign
+            ? "The request is from a web page of another origin, and Consul has not confirmed that it requires a token."
+            : null;
+    }
+
+    private static string DescribeRefusal(string name) =>
         $"The host name '{name}' is refused, because a web page can use a public name to reach this port "
         + "(DNS rebinding), and Consul has not confirmed that it requires a token. Use 127.0.0.1 or localhost.";
 

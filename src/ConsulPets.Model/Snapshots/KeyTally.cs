@@ -17,6 +17,8 @@ internal enum KeyState
     Missing,
     TooLarge,
     Unconfirmed,
+    Misnamed,
+    Header,
 }
 
 /// <summary>Counts keys or other items by state, and keeps the first names for messages.</summary>

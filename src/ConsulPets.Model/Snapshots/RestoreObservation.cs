@@ -16,6 +16,12 @@ internal sealed record RestoreRequest(
     /// <summary>The backup that the file is a copy of. Null if the user has specified a file.</summary>
     public ConsulBackup? Backup { get; init; }
 
+    /// <summary>Whether servers without ACLs can get a snapshot with tokens.</summary>
+    public bool AllowsNoAcl { get; init; }
+
+    /// <summary>Whether the servers can use the external CA and the peerings of another cluster.</summary>
+    public bool TakesOver { get; init; }
+
     /// <summary>When the snapshot was taken. Null if unknown.</summary>
     public DateTimeOffset? Time => Backup is null ? Snapshot.Time : Backup.Time;
 
@@ -29,6 +35,10 @@ internal sealed record RestoreRequest(
     public TimeSpan SettlingTime { get; init; } = TimeSpan.FromSeconds(30);
 
     public string File => System.IO.Path.GetFileName(Path);
+
+    /// <summary>Returns whether the file is from the backup volume of a set with this name.</summary>
+    public bool IsBackupOf(ObservedWorkload workload) =>
+        Backup?.PetSet == workload.Name && Backup.Namespace == workload.Namespace;
 }
 
 /// <summary>Everything in the cluster that determines the next step of a restore.</summary>

@@ -19,8 +19,7 @@ internal static class RestoreRules
     /// <summary>Refuses a backup of the empty servers, which the newest tested backup is after a loss.</summary>
     public static PlanRefusal? CheckIsFromBeforeLoss(RestoreRequest request, DataLoss? loss, ObservedWorkload workload)
     {
-        bool isOwnBackup = request.Backup?.PetSet == workload.Name && request.Backup.Namespace == workload.Namespace;
-        if (loss is null || request.Force || !isOwnBackup || !(request.Time >= loss.Time))
+        if (loss is null || request.Force || !request.IsBackupOf(workload) || !(request.Time >= loss.Time))
         {
             return null;
         }

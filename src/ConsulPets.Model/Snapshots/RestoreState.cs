@@ -32,6 +32,9 @@ internal sealed record RestoreState
     /// </summary>
     public string? Checksum { get; init; }
 
+    /// <summary>True if the snapshot is from after a loss, so that the restore does not end that finding.</summary>
+    public bool? KeepsLoss { get; init; }
+
     /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
     public bool IsForSnapshot(SnapshotContent snapshot) =>
         snapshot.Problem is null

@@ -22,6 +22,12 @@ internal sealed record SnapshotContent
     /// <summary>The names of the Consul servers in the catalog.</summary>
     public IReadOnlyCollection<string> Servers { get; init; } = [];
 
+    /// <summary>The node IDs of the servers in its Raft configuration.</summary>
+    public IReadOnlyCollection<string> ServerIds { get; init; } = [];
+
+    /// <summary>The name that the first leader gave to the service mesh. Null if the mesh was never on.</summary>
+    public string? TrustDomain { get; init; }
+
     /// <summary>The number of records by type.</summary>
     public IReadOnlyDictionary<byte, int> Records { get; init; } = new Dictionary<byte, int>();
 

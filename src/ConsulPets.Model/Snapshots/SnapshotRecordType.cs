@@ -26,7 +26,7 @@ internal static class SnapshotRecordType
 
     private const byte PreparedQuery = 7;
     private const byte BindingRule = 25;
-    private const byte Peering = 35;
+    public const byte Peering = 35;
     private const byte PeeringTrustBundle = 38;
 
     // As "consul snapshot inspect" prints them.

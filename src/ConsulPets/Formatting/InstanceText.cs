@@ -24,8 +24,7 @@ public static class InstanceText
 
         if (Read(service, "Port") is long port and > 0)
         {
-            string host = address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address;
-            address = FormattableString.Invariant($"{host}:{port}");
+            address = NetworkAddress.Join(address, port);
         }
 
         return $"{Read(service, "ID")} {address}";

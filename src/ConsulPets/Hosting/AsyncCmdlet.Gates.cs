@@ -8,15 +8,11 @@ namespace ConsulPets.Hosting;
 /// </content>
 public abstract partial class AsyncCmdlet
 {
-    private bool writesEachAnswer;
     private bool hasUntestedInput;
     private bool? lastAnswer;
 
     /// <summary>Whether the output is a Boolean, with which a script decides whether to continue.</summary>
     private protected virtual bool IsGate => false;
-
-    /// <summary>Whether a gate has an answer for each input, instead of one for all.</summary>
-    private protected virtual bool AnswersEachInput => false;
 
     /// <summary>Whether a script relies on the command to stop it.</summary>
     private protected virtual bool IsAssertion => false;
@@ -92,17 +88,9 @@ public abstract partial class AsyncCmdlet
     }
 
     // A condition treats any two answers as true.
-    private void ChooseNumberOfAnswers() =>
-        writesEachAnswer =
-            IsGate && AnswersEachInput && MyInvocation.ExpectingInput && !CallingStatement.IsCondition(MyInvocation);
-
     private void Answer(bool hasPassed)
     {
-        if (writesEachAnswer)
-        {
-            WriteObject(hasPassed);
-        }
-        else if (IsGate)
+        if (IsGate)
         {
             lastAnswer = hasPassed && (lastAnswer ?? true);
         }

@@ -65,7 +65,6 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
     {
         RunspaceId = Runspace.DefaultRunspace?.InstanceId ?? Guid.Empty;
         DebugPrompts.TurnOff(this);
-        ChooseNumberOfAnswers();
     }
 
     protected sealed override void ProcessRecord()
@@ -196,7 +195,7 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
     protected Task WriteHostTextAsync(string text) => OnPipelineThreadAsync(() => WriteHostLine(text));
 
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
-    protected Task<bool> ConfirmAsync(string description, string question) =>
+    protected virtual Task<bool> ConfirmAsync(string description, string question) =>
         PromptAsync(() =>
         {
             int width = Math.Max(80, TableCell.GetWindowWidth(Host));
@@ -216,27 +215,6 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
             throw ErrorRecords.ConfirmationRequired(exception, ErrorTarget);
         }
     }
-
-    /// <summary>
-    /// Asks a question even if PowerShell would not ask for this command, unless the user has turned confirmations off.
-    /// Enter means No.
-    /// </summary>
-    protected Task<bool> ConfirmAlwaysAsync(string question) =>
-        PromptAsync(() =>
-        {
-            if (IsBound("Confirm") || $"{GetVariableValue("ConfirmPreference")}" == nameof(ConfirmImpact.None))
-            {
-                return true;
-            }
-
-            int choice = Host.UI.PromptForChoice(
-                MyInvocation.MyCommand.Name,
-                PlainText.Sanitize(question),
-                [new ChoiceDescription("&Yes"), new ChoiceDescription("&No")],
-                defaultChoice: 1
-            );
-            return choice == 0;
-        });
 
     /// <summary>Runs code for one of several objects. An error is written and does not stop the others.</summary>
     protected async Task ReportErrorsAsync(Func<Task> work)

@@ -34,33 +34,14 @@ internal static class CallingStatement
         return ReadsSuccessFirst(nextStatement);
     }
 
-    /// <summary>Returns whether the statement converts all output of the command to one Boolean.</summary>
-    public static bool IsCondition(InvocationInfo invocation)
-    {
-        CommandAst? command = FindCommand(invocation);
-        if (command?.Parent is not PipelineAst pipeline || pipeline.PipelineElements[^1] != command)
-        {
-            return false;
-        }
-
-        Ast node = pipeline;
-        while (node.Parent is ParenExpressionAst or CommandExpressionAst or PipelineAst { PipelineElements.Count: 1 })
-        {
-            node = node.Parent;
-        }
-
-        return node.Parent switch
-        {
-            IfStatementAst or (LoopStatementAst and not ForEachStatementAst) => true,
-            UnaryExpressionAst unary => unary.TokenKind is TokenKind.Not or TokenKind.Exclaim,
-            BinaryExpressionAst binary => binary.Operator is TokenKind.And or TokenKind.Or or TokenKind.Xor,
-            ConvertExpressionAst conversion => conversion.StaticType == typeof(bool),
-
-            // The reference assembly lacks TernaryExpressionAst.
-            ExpressionAst other => node.Equals(PSObject.AsPSObject(other).Properties["Condition"]?.Value),
-            _ => false,
-        };
-    }
+    /// <summary>Returns whether the pipeline of the command converts CSV to objects.</summary>
+    public static bool ReadsCsv(InvocationInfo invocation) =>
+        FindCommand(invocation)?.Parent is PipelineAst pipeline
+        && pipeline
+            .PipelineElements.OfType<CommandAst>()
+            .Any(static command =>
+                command.GetCommandName()?.ToUpperInvariant() is "IMPORT-CSV" or "IPCSV" or "CONVERTFROM-CSV"
+            );
 
     private static CommandAst? FindCommand(InvocationInfo invocation)
     {

@@ -35,6 +35,9 @@ public abstract partial class ClusterCmdlet
         }
     }
 
+    protected sealed override Task<bool> ConfirmAsync(string description, string question) =>
+        ConfirmAsync(description, question, [], []);
+
     /// <summary>
     /// Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are
     /// written too.
@@ -48,7 +51,7 @@ public abstract partial class ClusterCmdlet
     {
         IEnumerable<string> lines = notes.Concat(planNotes).Concat(warnings);
         string footer = string.Concat(lines.Select(static line => $"\n  {line}"));
-        if (!await ConfirmAsync(plan + footer, question + footer))
+        if (!await base.ConfirmAsync(plan + footer, question + footer))
         {
             return false;
         }
@@ -73,7 +76,7 @@ public abstract partial class ClusterCmdlet
         Func<Task> change
     )
     {
-        bool isConfirmed = await ConfirmAsync(plan, question, [], []);
+        bool isConfirmed = await ConfirmAsync(plan, question);
         if (isConfirmed)
         {
             await this.RunWithEventsAsync(cluster, set, change);

@@ -175,15 +175,16 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
             OnUsed = set =>
             {
                 explainError = error => ExplainSetErrorAsync(set, error);
+                if (cluster.Route!.FindWithheldToken(set)?.DescribeReplacement(set) is { } note)
+                {
+                    AddPlanNote(note);
+                }
             },
         };
 
         Task<ConsulPetsException> ExplainSetErrorAsync(ObservedWorkload set, ConsulPetsException error)
         {
-            if (cluster.Route!.WithholdsToken(set))
-            {
-                error = WithheldToken.AddExplanation(error, set);
-            }
+            error = cluster.Route!.FindWithheldToken(set)?.AddExplanation(error, set) ?? error;
             return checker.ExplainAsync(
                 error,
                 set,

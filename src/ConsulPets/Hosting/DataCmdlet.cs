@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Keys;
 
 namespace ConsulPets.Hosting;
 
@@ -28,20 +29,36 @@ public abstract class DataCmdlet : ClusterCmdlet
             Namespace = Namespace,
         };
 
-    /// <summary>Connects to the address or the pet set, and warns if its data can be outdated.</summary>
+    /// <summary>The start of the progress, before the name of the pet set.</summary>
+    private protected virtual string Activity => "Reading";
+
+    /// <summary>Connects to the address or the pet set, and refuses servers whose data can be outdated.</summary>
     /// <inheritdoc cref="OpenSourceAsync"/>
     private protected async Task<DataSource> OpenForReadingAsync(
         DataLocation location,
         PetSetReference? petSet,
-        Func<PetSetObservation, ObservedPod> chooseServer
+        Func<PetSetObservation, ObservedPod> chooseServer,
+        bool acceptsStale
     )
     {
         DataSource source = await OpenSourceAsync(location, petSet, chooseServer);
-        if (ListCaveats.FindOutdated(source) is { } warning)
+        if (source.Consul.HasLeader)
         {
-            await WarnAsync(warning);
+            return source;
         }
 
+        string problem = $"{source.Name} has no leader, so the data of each server can be outdated.";
+        if (!acceptsStale)
+        {
+            throw new ConsulPetsException(
+                ErrorId.NoConsulLeader,
+                problem,
+                "Retry when Consul has a leader. To read what one server has now, add -Stale.",
+                source.Name
+            );
+        }
+
+        await WarnAsync(problem);
         return source;
     }
 
@@ -49,6 +66,17 @@ public abstract class DataCmdlet : ClusterCmdlet
     /// <param name="petSet">The pet set that replaces the one in the location, or null.</param>
     /// <param name="chooseServer">A method of <see cref="ReadOrder"/>.</param>
     private protected async Task<DataSource> OpenSourceAsync(
+        DataLocation location,
+        PetSetReference? petSet,
+        Func<PetSetObservation, ObservedPod> chooseServer
+    )
+    {
+        DataSource source = await ConnectAsync(location, petSet, chooseServer);
+        source.Scope = await ScopeReader.ReadAsync(source, StopToken);
+        return source;
+    }
+
+    private async Task<DataSource> ConnectAsync(
         DataLocation location,
         PetSetReference? petSet,
         Func<PetSetObservation, ObservedPod> chooseServer
@@ -108,6 +136,6 @@ public abstract class DataCmdlet : ClusterCmdlet
             throw ConsulPreconditions.Check(set)!.ToException(set.Workload.Name);
         }
 
-        return new DataSource(WithProgress(cluster, $"Reading {set.Workload.FullName}"), set, chooseServer(set));
+        return new DataSource(WithProgress(cluster, $"{Activity} {set.Workload.FullName}"), set, chooseServer(set));
     }
 }

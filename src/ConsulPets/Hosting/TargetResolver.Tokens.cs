@@ -24,9 +24,11 @@ internal sealed partial class TargetResolver
     public bool IgnoresTokenInEnvironment { get; set; }
 
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
-    public string? FindToken()
+    /// <param name="address">Null for a pet set.</param>
+    public string? FindToken(string? address = null)
     {
-        bool usesEnvironment = !IgnoresTokenInEnvironment && !SearchesAllNamespaces;
+        bool usesEnvironment =
+            !IgnoresTokenInEnvironment && !SearchesAllNamespaces && ConsulAddress.IsEnvironmentFor(address);
         return FindSpecifiedToken() ?? (usesEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
     }
 
@@ -58,8 +60,10 @@ internal sealed partial class TargetResolver
         await WarnAboutSkippedCheckAsync();
         ConsulTls tls = ConsulTls.FromEnvironment();
         tls = tls with { SkipVerification = tls.SkipVerification || SkipCertificateCheck };
-        string? token = FindSpecifiedToken() ?? ExportedVariables.FindToken(address) ?? FindToken();
-        return new ConsulClient(AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), token));
+        string? token = FindSpecifiedToken() ?? ExportedVariables.FindToken(address) ?? FindToken(address);
+        var agent = AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), token);
+        agent.OmitsPassword = !ConsulAddress.IsEnvironmentFor(address);
+        return new ConsulClient(agent);
     }
 
     /// <summary>Returns the request for a session with this command's token, through the Pod proxy.</summary>
@@ -73,8 +77,11 @@ internal sealed partial class TargetResolver
             isDiscovered ? FindSpecifiedToken() : FindToken(),
             cmdlet.RunspaceId,
             ConsulTls.FromEnvironment(),
-            OmitsPassword: isDiscovered
-        );
+            OmitsPassword: isDiscovered || !ConsulAddress.IsEnvironmentFor(null)
+        )
+        {
+            IsTokenSpecified = Token is not null,
+        };
     }
 
     /// <summary>

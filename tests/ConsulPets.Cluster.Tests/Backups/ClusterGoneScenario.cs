@@ -165,7 +165,7 @@ public sealed partial class ClusterGoneScenario
 
     private static void AssertRefused(Shell shell, string destination, string reason)
     {
-        ShellResult result = shell.Run($"{Enable} -Destination {destination}");
+        ShellResult result = shell.Run($"{Enable} -AllowUnencrypted -Destination {destination}");
         Assert.Equal("DestinationNotUsable", result.ErrorId);
         Assert.Contains(reason, result.Errors[0].Exception.Message, StringComparison.Ordinal);
     }

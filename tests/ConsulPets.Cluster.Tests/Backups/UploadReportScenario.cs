@@ -8,28 +8,24 @@ public sealed class UploadReportScenario
     private const string Enable = "Enable-ConsulBackup consul @kube -StorageSize 1Gi";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
-    public void Encryption_ends_only_after_a_confirmation(ClusterKind cluster)
+    public void Unencrypted_uploads_start_only_with_the_switch(ClusterKind cluster)
     {
+        const string Plain = $"{Enable} -Destination s3:backups/plain -DestinationSecret backups";
         using var store = new ObjectStore();
         using var ns = new TestNamespace(cluster, "encrypted");
         using Shell shell = DestinationScenario.Start(ns, store);
+
+        Assert.Equal("BackupNotEncrypted", shell.Run(Plain).ErrorId);
         shell.Ok($"{Enable} -Destination safe:consul -DestinationSecret backups -RunNow");
-        shell.Host.Answer = TestHost.Enter;
-
-        shell.Ok($"$ConfirmPreference = 'High'; {Enable} -Destination s3:backups/plain");
-
-        Assert.Contains("no longer encrypted", Assert.Single(shell.Host.Questions), StringComparison.Ordinal);
+        Assert.Equal("BackupNotEncrypted", shell.Run(Plain).ErrorId);
         Assert.Matches("'0 3 . . .'.*next run.*to safe:consul with encryption", Check(shell));
 
         // The Secret changes behind the CronJob.
         SetEntry(ns, "RCLONE_CONFIG_SAFE_TYPE", "alias");
-        shell.Ok($"$ConfirmPreference = 'High'; {Enable} -RunNow");
-        Assert.Equal(2, shell.Host.Questions.Count);
+        Assert.Equal("BackupNotEncrypted", shell.Run($"{Enable} -RunNow").ErrorId);
 
-        Assert.Matches(
-            "Enabled backups.*without encryption",
-            shell.Show($"{Enable} -Destination s3:backups/plain -Confirm:$false")
-        );
+        Assert.Matches("Enabled backups.*without encryption", shell.Show($"{Plain} -AllowUnencrypted"));
+        shell.Ok($"{Plain} -Keep 3");
         Assert.Contains("to s3:backups/plain without encryption", Check(shell), StringComparison.Ordinal);
     }
 
@@ -74,7 +70,7 @@ public sealed class UploadReportScenario
         using Shell shell = DestinationScenario.Start(ns, store);
         Assert.Matches(
             "Saved the backup consul-.* uploaded",
-            shell.Show($"{Enable} -Destination s3:backups/kms -DestinationSecret backups -RunNow")
+            shell.Show($"{Enable} -Destination s3:backups/kms -DestinationSecret backups -AllowUnencrypted -RunNow")
         );
 
         // The Job tries twice.

@@ -11,11 +11,15 @@ public sealed class LostDataScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Loss_comes_first_and_its_command_restores_the_last_backup_from_before(ClusterKind cluster) =>
-        AssertBackupReturns(cluster, $"-Replicas 1 {ShortTimers}");
+        AssertBackupReturns(cluster, $"-Replicas 1 {NoLossScenario.WithMesh}");
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Secured_servers_also_get_their_last_backup_back(ClusterKind cluster) =>
-        AssertBackupReturns(cluster, $"-Secure {ShortTimers}");
+        AssertBackupReturns(cluster, $"-Secure {NoLossScenario.WithMesh}");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Servers_without_a_mesh_also_get_their_last_backup_back(ClusterKind cluster) =>
+        AssertBackupReturns(cluster, NoLossScenario.WithoutMesh, waitsForClaims: true);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Loss_without_a_mesh_and_without_backups_is_found_and_can_be_accepted(ClusterKind cluster)
@@ -64,17 +68,21 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         Assert.Matches("consul-server-0.*Do not delete", FindLoss(shell, NewSet).Text("Detail"));
     }
 
-    private void AssertBackupReturns(ClusterKind cluster, string parameters)
+    private void AssertBackupReturns(ClusterKind cluster, string parameters, bool waitsForClaims = false)
     {
         using var ns = new TestNamespace(cluster, "lost");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", parameters);
         var data = new UserData(ns);
         string good = shell.One(Backup).Text("Name");
+        if (waitsForClaims)
+        {
+            NoLossScenario.WaitUntilFirstClaimsAreDue(ns);
+        }
 
         LoseAllVolumes(ns, shell);
         Assert.Contains(good, FindLoss(shell).Text("Fix"), StringComparison.Ordinal);
-        shell.Ok($"$empty = {Backup}");
+        shell.Ok($"$global:empty = {Backup}");
 
         Assert.False(shell.PassesQuietly());
         Assert.Equal("True", shell.One("$empty.IsAfterLoss").ToString());

@@ -3,14 +3,11 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Changes that give servers new volumes or other data, and lose nothing.</summary>
 public sealed class NoLossScenario
 {
-    internal static readonly string WithoutMesh = ShortTimers.Replace(
-        "ports =",
-        "connect = @{ enabled = $false }; ports =",
-        StringComparison.Ordinal
-    );
+    internal static readonly string WithMesh = SetMesh("$true");
+    internal static readonly string WithoutMesh = SetMesh("$false");
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Maintenance_is_no_loss(ClusterKind cluster) => AssertMaintenanceIsNoLoss(cluster, ShortTimers);
+    public void Maintenance_is_no_loss(ClusterKind cluster) => AssertMaintenanceIsNoLoss(cluster, WithMesh);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Maintenance_without_a_mesh_is_no_loss(ClusterKind cluster) =>
@@ -40,6 +37,9 @@ public sealed class NoLossScenario
         Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
     }
 
+    private static string SetMesh(string enabled) =>
+        ShortTimers.Replace("ports =", $"connect = @{{ enabled = {enabled} }}; ports =", StringComparison.Ordinal);
+
     private static void AssertMaintenanceIsNoLoss(ClusterKind cluster, string parameters)
     {
         const string Backup = "Enable-ConsulBackup consul @kube -StorageSize 1Gi -RunNow";
@@ -47,7 +47,7 @@ public sealed class NoLossScenario
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
         shell.Bootstrap("consul", parameters);
-        shell.Ok($"$backup = {Backup}");
+        shell.Ok($"$global:backup = {Backup}");
         WaitUntilFirstClaimsAreDue(ns);
 
         AssertNoLossAfter("Reset-ConsulPet consul-0, consul-1, consul-2 @kube");

@@ -10,6 +10,27 @@ public sealed class HelmUpgradeScenario
         Parallel.ForEach(Tier.IsAll ? Helm.Programs : Helm.Programs[..1], program => TakeTurns(cluster, program));
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Rollback_is_refused_only_if_the_settings_of_the_chart_have_changed(ClusterKind cluster)
+    {
+        const string Undo = "Undo-ConsulPetSet consul-server @kube -WhatIf";
+        using var ns = new TestNamespace(cluster, "undochart");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+
+        RollOut($"global.image={ns.Cluster.OtherConsulImage}");
+        shell.Ok(Undo);
+        RollOut("server.logLevel=debug");
+        Assert.Equal("RollbackNeedsHelm", shell.Run(Undo).ErrorId);
+
+        void RollOut(string value)
+        {
+            string values = $"server.updatePartition=99,{value}";
+            new Helm(ns, Helm.Programs[0]).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {values}");
+            shell.Ok("Update-ConsulPetSet consul-server @kube");
+        }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Set_has_the_values_of_an_upgrade_that_still_runs_its_hooks(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "pending");

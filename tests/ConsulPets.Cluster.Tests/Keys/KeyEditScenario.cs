@@ -182,11 +182,23 @@ public sealed class KeyEditScenario
             Show-Error { Import-Csv a.csv | Remove-ConsulKey -Confirm:$false }
             Show-Error { Get-ConsulKey a | Select-Object Key | Remove-ConsulKey -Confirm:$false }
             "value: $((Get-ConsulKey a).Value)"
+
+            Set-Content short.csv "Key,Value`na`nc,1"
+            Show-Error { Import-Csv short.csv | Set-ConsulKey }
+            Set-Content open.csv "Key,Value`nc,1`na," -NoNewline
+            Import-Csv open.csv | Set-ConsulKey
+            "emptied: $((Get-ConsulKey a).Size)"
+
+            $env:CONSUL_NAMESPACE = 'team'
+            Show-Error { Remove-ConsulKey c -Confirm:$false }
+            $env:CONSUL_NAMESPACE = 'default'
+            "kept: $((Get-ConsulKey c).Value)"
             """
         );
 
         Assert.Matches("(?s)error: Cannot read the column.*keys: 0.*sizes: 5 0", output);
         Assert.Matches("(?s)(error: [^\n]*has changed since.*){2}error: [^\n]*lost the prop.*value: added", output);
+        Assert.Matches("(?s)has no cell 'Value'.*emptied: 0.*error: CONSUL_NAMESPACE.*kept: 1", output);
     }
 
     [Scenario(ClusterKind.Sandbox)]

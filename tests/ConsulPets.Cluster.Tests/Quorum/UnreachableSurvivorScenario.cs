@@ -6,7 +6,6 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class UnreachableSurvivorScenario
 {
     private const string Rule = "INPUT -p tcp --dport 8300 -j REJECT --reject-with tcp-reset";
-    private const string WriteKeys = "1..200 | ForEach-Object { Set-ConsulKey precious $_ @kube }";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Guarded_servers_stop_instead_of_starting_a_new_cluster(ClusterKind cluster) =>
@@ -23,7 +22,7 @@ public sealed class UnreachableSurvivorScenario
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
         ns.BootstrapWithoutGuard(shell, ShortTimers);
-        shell.Ok(WriteKeys);
+        WriteKeys(ns, shell);
         string repair = $"Repair-ConsulQuorum consul -Path '{folder.Path}'";
 
         LoseTwoServers(ns, shell);
@@ -32,8 +31,9 @@ public sealed class UnreachableSurvivorScenario
         ns.RunIptables("consul-0", $"-D {Rule}");
         Wait.Until(() => ns.Api.TryPutKey("consul-0", "new"), "the survivor does not follow");
 
-        Assert.Equal("ServerDataDiffers", shell.Run($"{repair} @kube").ErrorId);
+        Assert.Equal("DataLost", shell.Run($"{repair} @kube").ErrorId);
         string snapshot = Assert.Single(Directory.GetFiles(folder.Path, "*.snap"));
+        shell.WaitUntilStable();
         shell.Ok($"Restore-ConsulSnapshot '{snapshot}' consul @kube -PreviousPath '{folder.Path}'");
         new Kubectl(ns).Run("annotate statefulset consul consulpets.io/quorum-repair-");
         Assert.Equal("200", shell.One("Get-ConsulKey precious @kube").Text("Value"));
@@ -63,7 +63,7 @@ public sealed class UnreachableSurvivorScenario
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Overwritten_survivor_is_found_and_the_runbook_brings_its_data_back(ClusterKind cluster) =>
-        AssertSurvivorIsRescued(cluster, ShortTimers);
+        AssertSurvivorIsRescued(cluster, NoLossScenario.WithMesh);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Overwritten_survivor_is_also_found_without_a_mesh(ClusterKind cluster) =>
@@ -79,7 +79,7 @@ public sealed class UnreachableSurvivorScenario
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
         ns.BootstrapWithoutGuard(shell, parameters);
-        shell.Ok(WriteKeys);
+        WriteKeys(ns, shell);
         LoseTwoServers(ns, shell);
         Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");
         ns.RunIptables("consul-0", $"-D {Rule}");
@@ -128,6 +128,15 @@ public sealed class UnreachableSurvivorScenario
         shell.Ok($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'");
 
         data.AssertOnEveryServer();
+    }
+
+    private static void WriteKeys(TestNamespace ns, Shell shell)
+    {
+        shell.Ok("1..200 | ForEach-Object { Set-ConsulKey precious $_ @kube }");
+        Wait.Until(
+            () => ns.Consul("consul-0", "kv", "get", "-stale", "precious") == "200",
+            "the survivor lacks a write"
+        );
     }
 
     private static void LoseTwoServers(TestNamespace ns, Shell shell)

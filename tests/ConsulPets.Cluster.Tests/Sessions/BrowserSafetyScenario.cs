@@ -65,6 +65,31 @@ public sealed class BrowserSafetyScenario
         shell.Ok("Disconnect-ConsulPetSet -All");
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Port_of_an_open_set_refuses_other_origins_and_other_users(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "origin");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+
+        string output = UserScript.Run(
+            ns,
+            """
+            $address = (Connect-ConsulPetSet consul -LocalPort 0).LocalAddress
+            $put = '-s', '--noproxy', '*', '-X', 'PUT'
+            curl @put "$address/v1/kv/program"
+            curl @put -H "Origin: $address" "$address/v1/kv/ui"
+            curl @put -H 'Origin: https://example.org' "$address/v1/kv/page"
+            setpriv --reuid 65534 curl @put "$address/v1/kv/stranger"
+            "keys: $((Get-ConsulKey).Key)."
+            """
+        );
+
+        Assert.Matches("(?s)another origin.*another user.*keys: program ui[.]", output);
+    }
+
     [Scenario(ClusterKind.Sandbox)]
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Secured_set_answers_a_public_name_and_a_client_that_half_closes(ClusterKind cluster)

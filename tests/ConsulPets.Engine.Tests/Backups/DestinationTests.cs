@@ -175,15 +175,16 @@ public class DestinationTests : FakeClusterTest
     [Theory]
     [InlineData("safe:consul", "s3:consul", true)]
     [InlineData("s3:consul", "safe:consul", false)]
-    [InlineData("s3:consul", "s3:other", false)]
+    [InlineData("s3:consul", "s3:other", true)]
+    [InlineData("s3:consul", "s3:consul", false)]
     [InlineData("safe:consul", "", false)]
-    public async Task Plan_knows_when_the_encryption_ends(string before, string after, bool ends)
+    public async Task Plan_knows_when_unencrypted_uploads_start(string before, string after, bool starts)
     {
         Lab.Set.Cluster.Change("default", "secrets", "backups", static secret =>
             secret["data"]!["RCLONE_CONFIG_S3_TYPE"] = "czM="
         );
         await EnableAsync(new(before, "backups"));
-        Assert.Equal(ends, (await EnableAsync(new(after))).EndsEncryption);
+        Assert.Equal(starts, (await EnableAsync(new(after))).StartsPlainUploads);
     }
 
     private void AddRun(int day, string upload)

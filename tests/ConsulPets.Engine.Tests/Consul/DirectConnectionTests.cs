@@ -26,7 +26,8 @@ public class DirectConnectionTests
     [InlineData("127.0.0.1:8501", "true", "https://127.0.0.1:8501/")]
     [InlineData("127.0.0.1:8501", "1", "https://127.0.0.1:8501/")]
     [InlineData("127.0.0.1:8501", "false", "http://127.0.0.1:8501/")]
-    [InlineData("http://consul.example:8500", "true", "http://consul.example:8500/")]
+    [InlineData("http://consul.example:8500", "true", "https://consul.example:8500/")]
+    [InlineData("http://consul.example:8500", null, "http://consul.example:8500/")]
     [InlineData("https://consul.example/prefix/", null, "https://consul.example/prefix/")]
     [InlineData("[::1]:8500", null, "http://[::1]:8500/")]
     [InlineData("localhost", null, "http://localhost/")]
@@ -111,7 +112,7 @@ public class DirectConnectionTests
     }
 
     [Fact]
-    public void Token_is_read_from_the_variable_first_and_then_from_the_file()
+    public void Token_is_read_from_the_file_first_and_then_from_the_variable()
     {
         string file = Path.GetTempFileName();
         try
@@ -119,12 +120,9 @@ public class DirectConnectionTests
             File.WriteAllText(file, "of-the-file\n");
             using (Only(("CONSUL_HTTP_TOKEN", "of-the-variable"), ("CONSUL_HTTP_TOKEN_FILE", file)))
             {
-                Assert.Equal("of-the-variable", ConsulAddress.TokenFromEnvironment());
-            }
-
-            using (Only(("CONSUL_HTTP_TOKEN_FILE", file)))
-            {
                 Assert.Equal("of-the-file", ConsulAddress.TokenFromEnvironment());
+                File.WriteAllText(file, "\n");
+                Assert.Equal("of-the-variable", ConsulAddress.TokenFromEnvironment());
             }
 
             using (Only(("CONSUL_HTTP_TOKEN_FILE", file + ".none")))

@@ -23,6 +23,11 @@ public class ImageCheckerTests
         null
     )]
     [InlineData("nginx", """{"exitCode":127,"message":"sh: 1: consul: not found"}""", ErrorId.ImageNotUsable)]
+    [InlineData(
+        "hashicorp/consul:1.22.0",
+        """{"exitCode":0,"message":"Consul v1.22.0\nConfig validation failed: failed to parse /consul/config/a.json\n"}""",
+        ErrorId.ImageNotUsable
+    )]
     [InlineData("hashicorp/consl:1.22.0", NotFound, ErrorId.ImageNotUsable)]
     [InlineData(
         "acme/discovery:7",

@@ -125,4 +125,22 @@ public sealed class SecretFilterTests
         filter.Learn(JsonNode.Parse("""{ "metadata": { "namespace": "production" } }"""));
         Assert.Equal("production [hidden]=[hidden]", filter.Clean("production password=sesame"));
     }
+
+    [Fact]
+    public void Secret_number_is_hidden_and_other_numbers_stay_numbers()
+    {
+        var filter = new SecretFilter();
+        filter.Learn([new Setting("connect.ca_config.account", "60417395")]);
+
+        JsonNode? agent = filter.Clean(JsonNode.Parse("""{"account":60417395,"password":4821,"Port":8500}"""));
+
+        Assert.Equal("""{"account":"[hidden]","password":"[hidden]","Port":8500}""", agent!.ToJsonString());
+    }
+
+    [Theory]
+    [InlineData("company.pin", false)]
+    [InlineData("company.doorPinCode", false)]
+    [InlineData("company.spin", true)]
+    public void Small_number_is_visible_unless_its_name_is_that_of_a_secret(string path, bool isVisible) =>
+        Assert.Equal(isVisible, new Setting(path, "4821").IsVisible);
 }

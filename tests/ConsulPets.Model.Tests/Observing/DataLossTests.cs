@@ -36,6 +36,26 @@ public sealed class DataLossTests
         Assert.Equal(last, DataLoss.Find(FirstClaims, history)?.LastBackup);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public void Backup_after_an_earlier_loss_is_suggested_only_if_that_loss_was_dealt_with(
+        bool isAccepted,
+        bool isSuggested
+    )
+    {
+        ConsulBackup marked = Backup(Created.AddDays(1)) with { IsLastBeforeLoss = true };
+        DataHistory history = Since(Yesterday) with { Backups = [Backup(Created.AddDays(3)), marked] };
+        PetSetObservation set = FirstClaims.Workload(workload =>
+            workload with
+            {
+                AcceptedLoss = isAccepted ? Created.AddDays(2) : null,
+            }
+        );
+
+        Assert.Equal(isSuggested, DataLoss.Find(set, history)!.LastBackup is not null);
+    }
+
     [Fact]
     public void Backup_of_a_removed_set_shows_no_loss() =>
         Assert.Null(DataLoss.Find(FirstClaims, Since(Created) with { Backups = [Backup(Created.AddDays(-1))] }));

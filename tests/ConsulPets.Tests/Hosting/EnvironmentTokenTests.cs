@@ -52,6 +52,44 @@ public sealed class EnvironmentTokenTests : FakeShellTest
     public void Token_is_sent_into_the_namespace_of_the_context() =>
         Assert.Single(Sent("Get-ConsulPetSet -A @kube | Get-ConsulPet"));
 
+    [Theory]
+    [InlineData("Get-ConsulPet @kube")]
+    [InlineData("Connect-ConsulPetSet consul @kube; Get-ConsulPet; Disconnect-ConsulPetSet")]
+    public void Token_for_an_address_is_not_sent_to_a_set(string script)
+    {
+        using var address = new EnvironmentVariables(("CONSUL_HTTP_ADDR", "consul.example:8500"));
+
+        Assert.Empty(Sent(script));
+    }
+
+    [Theory]
+    [InlineData("Get-ConsulPet @kube")]
+    [InlineData("Connect-ConsulPetSet consul @kube; Get-ConsulPet; Disconnect-ConsulPetSet")]
+    public void Token_is_not_sent_to_a_set_without_ACLs(string script)
+    {
+        Server.On("GET", ".*/v1/acl/token/", static call => call.TextAsync(401, "ACL support disabled"));
+
+        Assert.Empty(Sent(script));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:{0}", true)]
+    [InlineData("http://127.0.0.1:{0}/", true)]
+    [InlineData("consul.example:{0}", false)]
+    public async Task Token_for_an_address_is_sent_only_there(string ownAddress, bool isSent)
+    {
+        await using FakeApiServer agent = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        agent.On("GET", "/v1/(?<path>.+)", call => Set.Consul.AnswerAsync("consul-0", call["path"], call));
+        using var variables = new EnvironmentVariables(
+            ("CONSUL_HTTP_ADDR", ownAddress.Replace("{0}", $"{agent.Address.Port}", StringComparison.Ordinal)),
+            ("CONSUL_HTTP_TOKEN", "mine")
+        );
+
+        Shell.Ok($"Get-ConsulMember -Address {agent.Address}");
+
+        Assert.All(agent.Requests, request => Assert.Equal(isSent, request.Headers.ContainsKey("x-consul-token")));
+    }
+
     [Fact]
     public void Set_in_another_namespace_receives_its_own_token()
     {

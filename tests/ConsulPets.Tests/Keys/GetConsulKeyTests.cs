@@ -32,12 +32,13 @@ public sealed class GetConsulKeyTests : FakeShellTest
     }
 
     [Fact]
-    public void Keys_are_read_without_a_leader_after_a_warning()
+    public void Keys_are_read_without_a_leader_only_with_Stale()
     {
         Set.Consul.Leader = null;
         Server.On("GET", ".*/v1/kv/.*", 200, """[{"Key":"a","Value":"eA==","Flags":0,"ModifyIndex":7}]""");
 
-        ShellResult result = Shell.Ok("Get-ConsulKey a @kube");
+        Assert.Equal("NoConsulLeader", Shell.Run("Get-ConsulKey a @kube").ErrorId);
+        ShellResult result = Shell.Ok("Get-ConsulKey a @kube -Stale");
 
         Assert.Single(result.Output);
         Assert.Contains("no leader", Assert.Single(result.Warnings), StringComparison.Ordinal);

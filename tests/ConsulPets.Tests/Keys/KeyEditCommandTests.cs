@@ -94,6 +94,11 @@ public sealed class KeyEditCommandTests : FakeShellTest
     [InlineData("& $csv 'Key,Value,ConsulNamespace', 'a,1,team' | Set-ConsulKey", "Enterprise")]
     [InlineData("Get-ConsulPetSet @kube | Set-ConsulKey a 1", "no column 'Key'")]
     [InlineData("Get-ConsulPetSet @kube | Remove-ConsulKey a -Confirm:$false", "cannot be used together")]
+    [InlineData("& $csv 'Key,Value,Flag', 'a,1,7' | Set-ConsulKey", "column 'Flag'")]
+    [InlineData("& $csv 'Settings', 'Key' | Set-ConsulKey", "only 'Settings'")]
+    [InlineData("'[{\"key\":\"a\",\"value\":\"hunter2\"}]' | Set-ConsulKey", "there is no value")]
+    [InlineData("('k' * 200) + 'hunter2' | Set-ConsulKey -Value $null", "or null")]
+    [InlineData("Get-ConsulKey ('k' * 5MB)", "more than 65,536 characters")]
     [InlineData("Remove-ConsulKey '' -Confirm:$false", "name of a key is missing")]
     [InlineData("Remove-ConsulKey a -Address $address", "cannot be used together")]
     public void Unclear_input_changes_nothing(string command, string expected)
@@ -104,6 +109,59 @@ public sealed class KeyEditCommandTests : FakeShellTest
         Assert.Contains(expected, $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
         Assert.DoesNotMatch("hunter2", $"{result.Errors[0]}");
         Assert.Empty(store);
+    }
+
+    [Theory]
+    [InlineData("app//color", "Did you mean 'app/color'?")]
+    [InlineData("app/./color", "Did you mean 'app/color'?")]
+    [InlineData("app/x/../color", "Did you mean 'app/color'?")]
+    [InlineData("app/color\u00A0", "(no-break space). Did you mean 'app/color'?")]
+    [InlineData("\uFEFFapp/color", "(byte order mark). Did you mean 'app/color'?")]
+    public void Misleading_name_is_created_only_with_Force(string name, string expected)
+    {
+        Shell.Set("name", name);
+
+        ShellResult result = Shell.Run("Set-ConsulKey $name blue @kube");
+
+        Assert.Contains(expected, $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
+        Assert.Empty(store);
+        Shell.Ok("Set-ConsulKey $name blue @kube -Force; Set-ConsulKey $name green @kube");
+        Assert.Equal(name, Assert.Single(store.Keys));
+    }
+
+    [Theory]
+    [InlineData("app/")]
+    [InlineData("app/a b/100%")]
+    [InlineData("app/.hidden/a..b")]
+    [InlineData("team/\U0001F469\u200D\U0001F4BB")]
+    [InlineData("東京\u3000支店")]
+    public void Unusual_name_that_applications_can_read_is_created(string name)
+    {
+        Shell.Set("name", name);
+
+        Shell.Ok("Set-ConsulKey $name blue @kube");
+
+        Assert.Equal(name, Assert.Single(store.Keys));
+    }
+
+    [Fact]
+    public void Repeated_header_is_no_key()
+    {
+        ShellResult result = Shell.Run(
+            "& $csv 'Key,Value,Flags', 'a,1,', 'Key,Value,Flags', 'key,value,' | Set-ConsulKey @kube"
+        );
+
+        Assert.Contains("repeats the header", $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
+        Assert.Equal(["a", "key"], store.Keys);
+    }
+
+    [Fact]
+    public void Error_quotes_only_the_start_of_a_long_name()
+    {
+        ShellResult result = Shell.Run("\"name: $('x' * 40)`npassword: hunter2\" | Get-ConsulKey @kube");
+
+        Assert.Equal("KeyNotFound", result.ErrorId);
+        Assert.DoesNotMatch("hunter2", $"{result.Errors[0]} {result.Errors[0].ErrorDetails?.RecommendedAction}");
     }
 
     [Fact]

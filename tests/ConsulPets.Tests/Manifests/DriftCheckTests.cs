@@ -69,6 +69,29 @@ public sealed class DriftCheckTests : FolderTest
         AssertStops("Compare-ConsulPetSet consul $base", errorId);
     }
 
+    [Theory]
+    [InlineData("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets", true)]
+    [InlineData("v1", "Secret", "secrets", false)]
+    public void Unreadable_object_is_no_proof_of_equality(string version, string kind, string plural, bool isError)
+    {
+        Server.On("GET", $".*/{plural}/extra", static call => call.StatusAsync(403, "Forbidden", "forbidden"));
+        Shell.Set("extra", $"apiVersion: {version}\nkind: {kind}\nmetadata:\n  name: extra\n");
+        const string Compare = "Compare-ConsulPetSet consul $base, $extra @kube -ErrorAction Continue";
+
+        Assert.Equal(
+            isError,
+            Shell
+                .Run(Compare)
+                .Errors.Any(static error =>
+                    error.FullyQualifiedErrorId.StartsWith("ComparisonIncomplete", StringComparison.Ordinal)
+                )
+        );
+        Drift();
+        ShellResult drifted = Shell.Ok(Compare);
+        Assert.Single(drifted.Output);
+        Assert.Contains("'extra'", Assert.Single(drifted.Warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Other_sets_of_the_pipeline_are_compared_first()
     {

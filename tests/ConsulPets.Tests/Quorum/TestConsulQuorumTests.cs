@@ -65,12 +65,15 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     }
 
     [Fact]
-    public void Node_that_the_account_cannot_read_is_only_a_verbose_message()
+    public void Node_without_a_server_is_an_error_if_the_account_cannot_read_nodes()
     {
         Forbid("/api/v1/nodes.*");
-        ShellResult result = Shell.Ok("Test-ConsulQuorum consul -Node worker-l @kube -Verbose");
-        Assert.Contains(result.Verbose, static line => line.Contains("'worker-l'", StringComparison.Ordinal));
-        Assert.Empty(result.Warnings);
+
+        ShellResult result = Shell.Run("Test-ConsulQuorum consul -Node worker-l @kube");
+
+        Assert.Equal("KubernetesForbidden", result.ErrorId);
+        Assert.Empty(result.Output);
+        Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Node worker-1 @kube").Output);
     }
 
     [Fact]

@@ -17,10 +17,11 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
     // DNS. $SERVICE is the name that the finding would propose. Only nslookup shows whether the name server answers.
     private const string LookupScript = $"""
         command -v getent > /dev/null || exit
-        for name; do {LookupWithRetry} || echo "$name"; done > /dev/termination-log
+        {LookupFunction}
+        for name; do lookup "$name" || (sleep 1; lookup "$name") || echo "$name"; done > /dev/termination-log
         [ -s /dev/termination-log ] || exit 0
-        [ -z "$CONTROL" ] || getent hosts "$CONTROL" > /dev/null || exit
-        [ -n "$SERVICE" ] && ! getent hosts "$SERVICE" > /dev/null || exit 0
+        [ -z "$CONTROL" ] || lookup "$CONTROL" || exit
+        [ -n "$SERVICE" ] && ! lookup "$SERVICE" || exit 0
         echo "$SERVICE" >> /dev/termination-log
         [ -z "$CONTROL" ] && nslookup "$SERVICE" 2>&1 | grep -q 'no servers could be reached' || exit 0
         grep '^{NameServerPrefix}' /etc/resolv.conf >> /dev/termination-log
@@ -28,8 +29,16 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
 
     private const string NameServerPrefix = "nameserver ";
 
-    private const string LookupWithRetry =
-        """getent hosts "$name" > /dev/null || { sleep 1; getent hosts "$name" > /dev/null; }""";
+    // Unlike Consul's resolver, musl skips the search path if a name has as many dots as ndots.
+    private const string LookupFunction = """
+        lookup() {
+          getent hosts "$1" > /dev/null && return
+          for domain in $(sed -n 's/^search //p' /etc/resolv.conf); do
+            getent hosts "$1.${domain%.}." > /dev/null && return
+          done
+          return 1
+        }
+        """;
 
     private readonly ObservedWorkload workload = set.Workload;
     private readonly JsonElement template = workloadJson.Template();

@@ -12,6 +12,8 @@ internal sealed record DesiredObject(JsonObject Converted, JsonObject? Original)
 /// </summary>
 internal sealed class PetSetComparer(ClusterConnection cluster)
 {
+    private readonly List<string> gaps = [];
+
     /// <summary>Receives a message for each part that could not be compared.</summary>
     public Action<string>? OnSkipped { get; init; }
 
@@ -64,7 +66,9 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
             {
-                OnSkipped?.Invoke($"Cannot compare the {resource.Kind} '{name}': {exception.Message}");
+                // The role for readers must not read Secrets.
+                Action<string>? report = resource.Kind == KubernetesResource.Secrets.Kind ? OnSkipped : gaps.Add;
+                report?.Invoke($"Cannot compare the {resource.Kind} '{name}': {exception.Message}");
                 continue;
             }
 
@@ -91,9 +95,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             differences.AddRange(objectDifferences);
         }
 
-        differences.AddRange(await CompareSelectorsAsync(workload, set, cancellationToken));
-        differences.AddRange(await CompareConsulAsync(workload, set, cancellationToken));
-        return differences;
+        return await CompleteAsync(differences, workload, set, cancellationToken);
     }
 
     /// <summary>Compares a set of New-ConsulPetSet with the objects that this version would create.</summary>
@@ -130,8 +132,30 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             );
         }
 
+        return await CompleteAsync(differences, workload, set, cancellationToken);
+    }
+
+    // No result means no difference, so it needs a complete comparison.
+    private async Task<IReadOnlyList<ConsulPetSetDifference>> CompleteAsync(
+        List<ConsulPetSetDifference> differences,
+        ObservedWorkload workload,
+        PetSetObjects set,
+        CancellationToken cancellationToken
+    )
+    {
         differences.AddRange(await CompareSelectorsAsync(workload, set, cancellationToken));
         differences.AddRange(await CompareConsulAsync(workload, set, cancellationToken));
+        if (differences.Count == 0 && gaps.Count > 0)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ComparisonIncomplete,
+                $"Found no difference in '{workload.FullName}', but a part was not compared. {string.Join(' ', gaps)}",
+                "Fix the reported problem, then retry. For servers with ACLs, specify a token with -Token.",
+                workload.FullName
+            );
+        }
+
+        gaps.ForEach(gap => OnSkipped?.Invoke(gap));
         return differences;
     }
 
@@ -205,7 +229,8 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
 
         if (pod is null)
         {
-            OnSkipped?.Invoke($"Cannot compare the settings of Consul, because '{workload.FullName}' has no leader.");
+            string? reason = ConsulPreconditions.Check(observation)?.Message;
+            gaps.Add($"Cannot compare the settings of Consul. {reason}".TrimEnd());
             return [];
         }
 
@@ -230,7 +255,7 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            OnSkipped?.Invoke($"Cannot compare the settings of autopilot: {exception.Message}");
+            gaps.Add($"Cannot compare the settings of autopilot: {exception.Message}");
             return versionDifferences;
         }
     }

@@ -12,11 +12,17 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    public async Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken)
+    /// <summary>Whether servers that are not healthy are asked too, which can take until a timeout.</summary>
+    public bool AsksAllServers { get; init; }
+
+    public async Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
+        DataLoss.Find(set, await ReadAsync(cancellationToken));
+
+    public async Task<DataHistory> ReadAsync(CancellationToken cancellationToken)
     {
         if (set.Consul is not { HasLeader: true })
         {
-            return null;
+            return new();
         }
 
         Task<IReadOnlyList<DataOrigin>> origins = ReadConfirmedOriginsAsync(cancellationToken);
@@ -37,7 +43,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             };
         }
 
-        return DataLoss.Find(set, history);
+        return history;
     }
 
     /// <summary>Returns the loss only if a server still has the earlier data. That needs fewer requests.</summary>
@@ -68,9 +74,10 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
     private async Task<IReadOnlyList<DataOrigin>> ReadOriginsAsync(CancellationToken cancellationToken)
     {
         // The new cluster of a Helm release does not know the token, so the health of its servers is unknown.
-        IEnumerable<ObservedPod> pods = set.Consul!.Health is null
-            ? set.Pods.Where(static pod => pod is { Running: true, Ready: true })
-            : ReadOrder.GetHealthyPods(set);
+        IEnumerable<ObservedPod> pods =
+            AsksAllServers || set.Consul!.Health is null
+                ? set.Pods.Where(pod => pod.Running && (AsksAllServers || pod.Ready))
+                : ReadOrder.GetHealthyPods(set);
         ServerResults<DataOrigin> origins = await cluster.ReadFromPodsAsync<DataOrigin>(
             pods,
             async (pod, timeoutToken) => await cluster.Agent(workload, pod).ReadOriginAsync(timeoutToken),
@@ -97,7 +104,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
     // A release of HashiCorp's chart has one set of servers. These two labels do not depend on its name.
     private async Task<ObservedClaim[]> ReadFormerClaimsAsync(CancellationToken cancellationToken)
     {
-        if (workload is not { IsFromChart: true, Release: { } release })
+        if (workload is not { IsFromChart: true, ChartRelease: { } release })
         {
             return [];
         }

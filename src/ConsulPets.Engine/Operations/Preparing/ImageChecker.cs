@@ -50,7 +50,8 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         ImageCheck[] checks = await Task.WhenAll(nodes.Select(CheckOnNodeAsync));
         ImageCheck check = ImageRules.GetWorstResult(checks);
         ImageCheck originalCheck = check;
-        if (check.ValidationError is { } validationError && !await IsCurrentConfigurationValidAsync())
+        bool isRefused = ImageRules.RefusesFiles(check, IsStartKnown(workload));
+        if (check.ValidationError is { } validationError && !isRefused && !await IsCurrentConfigurationValidAsync())
         {
             cluster.OnWarning?.Invoke(
                 $"Cannot check whether '{image}' accepts the configuration of the servers: "
@@ -89,7 +90,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             return RunAsync(pod, cancellationToken);
         }
 
-        // A script of the Pod can complete the files at the start. So an error of 'consul validate' counts only if the
+        // An unknown script of the Pod can complete the files at the start. So an error of 'consul validate' counts only if the
         // present configuration passes.
         async Task<bool> IsCurrentConfigurationValidAsync()
         {

@@ -43,19 +43,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedP
     /// <summary>What the plan says about the location of the file.</summary>
     public string? PlanNote { get; init; }
 
-    // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
-    public string Destination { get; } =
-        requestedPath
-        ?? Path.GetFullPath(
-            Path.Combine(
-                Environment.GetFolderPath(
-                    Environment.SpecialFolder.LocalApplicationData,
-                    Environment.SpecialFolderOption.DoNotVerify
-                ),
-                "ConsulPets",
-                "snapshots"
-            )
-        );
+    public string Destination { get; } = requestedPath ?? SnapshotFile.UserFolder;
 
     /// <summary>Checks the token once, so that the plan holds.</summary>
     /// <exception cref="ConsulPetsException">ConsulPermissionDenied, SnapshotExists.</exception>

@@ -102,8 +102,14 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
 
         if (HasLeader)
         {
-            DateTimeOffset? lastHealthChange = FindHealth(pod)?.StableSince;
-            return IsUnhealthy(pod) && (lastHealthChange is null || IsAtLeastAMinuteAgo(lastHealthChange));
+            // While Autopilot calls a server healthy, its time says nothing about the fault.
+            return IsUnhealthy(pod)
+                && FindHealth(pod) switch
+                {
+                    { Healthy: true } => false,
+                    { StableSince: { } unhealthySince } => IsAtLeastAMinuteAgo(unhealthySince),
+                    _ => true,
+                };
         }
 
         // A server that grants a vote counts that as a contact with a leader, so only its log shows how long the

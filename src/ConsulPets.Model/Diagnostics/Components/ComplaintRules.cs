@@ -28,8 +28,8 @@ internal static partial class ComplaintRules
             : $"Run client agents, and use their address ({Runbook}).";
 
         // On the network of its node, a Pod has the address of that node.
-        bool isLocal = host is "localhost" or "127.0.0.1" or "[::1]" || host == pod.Address;
-        if (host == pod.NodeAddress || (isLocal && pod.Address is not null && pod.Address == pod.NodeAddress))
+        bool isLocal = host is "localhost" or "127.0.0.1" or "[::1]" || IsHost(pod.Address);
+        if (IsHost(pod.NodeAddress) || (isLocal && pod.Address is not null && pod.Address == pod.NodeAddress))
         {
             return mayHaveAgents
                 ? $"{subject}, which is its node, where no agent answers on this host port."
@@ -43,9 +43,11 @@ internal static partial class ComplaintRules
                 : $"{subject}, but this Pod has no agent. {cure}";
         }
 
-        return set.Pods.FirstOrDefault(server => server.PodIP == host) is { } server
+        return set.Pods.FirstOrDefault(server => IsHost(server.PodIP)) is { } server
             ? $"{subject}, which is {server.Name}."
             : null;
+
+        bool IsHost(string? text) => NetworkAddress.Parse(text) is { } address && address == NetworkAddress.Parse(host);
     }
 
     // Go, Java, and Node.js write "host:port", Python "host', port=", and curl "host port ".

@@ -27,6 +27,11 @@ internal sealed partial record Setting(string Path, string? Value)
                 return false;
             }
 
+            if (SecretNumberPattern().IsMatch(name))
+            {
+                return false;
+            }
+
             if (Value.All(char.IsAsciiDigit) && name.Split('_')[^1] is "size" or "bytes")
             {
                 return true;
@@ -49,6 +54,10 @@ internal sealed partial record Setting(string Path, string? Value)
 
     [GeneratedRegex(@"(?<=[a-z0-9])(?=[A-Z][a-z]|[A-Z]{2})|-", Options)]
     private static partial Regex WordBoundaryPattern();
+
+    // A secret with such a name is short enough to look like an amount.
+    [GeneratedRegex(@"(^|[._])(pin|puk|otp|cv[cv]|(pin|pass|access|security)_?code)([._\[\d]|$)", Options)]
+    private static partial Regex SecretNumberPattern();
 
     // The user chooses the names below these, so they say nothing about a value.
     [GeneratedRegex(

@@ -19,10 +19,13 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     /// <summary>The servers that follow the new leader, but still have the earlier data in their memory.</summary>
     public IReadOnlyList<string> Survivors { get; init; } = [];
 
+    /// <summary>The trust domain of their data. Null if the mesh is off.</summary>
+    public string? SurvivorDomain { get; init; }
+
     /// <inheritdoc cref="DataHistory.FormerClaims"/>
     public IReadOnlyList<string> FormerClaims { get; init; } = [];
 
-    /// <summary>The last backup from before the loss. Null if the volume has none.</summary>
+    /// <summary>The last backup from before the loss. Null if the volume has none, or if that is unclear.</summary>
     public ConsulBackup? LastBackup { get; init; }
 
     /// <returns>Null if nothing shows a loss, or if the user has accepted it.</returns>
@@ -31,7 +34,8 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         string[] survivors = FindSurvivors(set, history.Origins);
         if (survivors.Length > 0)
         {
-            return new DataLoss(history.Start) { Survivors = survivors };
+            DataOrigin origin = history.Origins.First(origin => origin.Pod == survivors[0]);
+            return new DataLoss(history.Start) { Survivors = survivors, SurvivorDomain = origin.TrustDomain };
         }
 
         if (history.Origins.Count == 0 || !KeepsData(set))
@@ -49,12 +53,20 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             return null;
         }
 
+        bool isRenamed =
+            set.Workload.AcceptedLoss is null && !HasOnlyLaterClaims(set) && !backups.Any(backup => backup.Time < time);
         return new DataLoss(time)
         {
-            FormerClaims = [.. history.FormerClaims.Select(static claim => claim.Name)],
-            LastBackup = backups.FirstOrDefault(backup => backup.Time < time),
+            FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
+            LastBackup = FindLastBackup([.. backups.Where(backup => backup.Time < time)], set.Workload),
         };
     }
+
+    /// <summary>
+    /// Returns the loss that the next backup Job can report, if nothing dates the data. Null if there can be none.
+    /// </summary>
+    public static DataLoss? FindUnnoticed(DataHistory history) =>
+        history is { Start: null, Backups: [var newest, ..] } ? new DataLoss(newest.Time.AddSeconds(1)) : null;
 
     /// <summary>Returns the servers whose copy is from an earlier cluster than that of another server.</summary>
     public static string[] FindSurvivors(PetSetObservation set, IReadOnlyList<DataOrigin> origins)
@@ -97,6 +109,16 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
     /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
+
+    // After an earlier loss that nobody has dealt with, only the user knows whether the later backups have the data.
+    private static ConsulBackup? FindLastBackup(ConsulBackup[] backups, ObservedWorkload workload)
+    {
+        ConsulBackup? last = backups.FirstOrDefault(static backup => backup.IsTested) ?? backups.FirstOrDefault();
+        bool hasOpenLoss = backups.Any(backup =>
+            backup.IsLastBeforeLoss && backup.Time < last!.Time && !(backup.Time <= workload.AcceptedLoss)
+        );
+        return hasOpenLoss ? null : last;
+    }
 
     private static DateTimeOffset? FindLossByAge(
         PetSetObservation set,

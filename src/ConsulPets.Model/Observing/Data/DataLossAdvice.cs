@@ -27,7 +27,12 @@ internal static class DataLossAdvice
             };
         }
 
-        string acceptance = Advice.Run("To accept the loss", Accept(loss, workload)).Format(workload.Scope);
+        string acceptance = Advice
+            .Run(
+                "If you have restored the data, or do not need it, accept the loss. To do that",
+                Accept(loss, workload)
+            )
+            .Format(workload.Scope);
         if (loss.FormerClaims.Count > 0)
         {
             return cause with
@@ -36,9 +41,9 @@ internal static class DataLossAdvice
                     $"The servers started empty{when} under a new name. "
                     + $"The earlier data is probably on {Phrases.List(loss.FormerClaims)}.",
                 Remedy =
-                    "Do not delete these claims. Revert the Helm value that changed the name, such as 'global.name'. "
+                    "Do not delete these claims. If a Helm upgrade has changed the name, revert that value, such as 'global.name'. "
                     + acceptance,
-                Fix = new Suggestion.Show($"helm history {workload.Release}"),
+                Fix = new Suggestion.Show($"helm history {workload.ChartRelease}"),
             };
         }
 

@@ -21,6 +21,7 @@ internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
     /// <summary>Returns the smallest range with all keys that have a prefix. Its number of keys is unknown.</summary>
     public static KeyRange Around(string prefix)
     {
+        prefix = prefix[..Math.Min(prefix.Length, MaxPathLength)];
         while (!FitsUrl(prefix))
         {
             prefix = prefix[..^1];

@@ -79,19 +79,22 @@ internal static class ConsulPreconditions
 
     /// <summary>Refuses a step that would leave fewer healthy voters than the quorum.</summary>
     /// <param name="step">The step as the subject of a sentence, for example <c>Restarting 'consul-0'</c>.</param>
-    public static PlanRefusal RefuseQuorumLoss(string step, RaftQuorum? quorum) =>
-        new(
-            ErrorId.QuorumWouldBeLost,
-            quorum is not null
-                ? $"{step} would lose quorum: {quorum.Summary}"
-                : $"{step} could lose quorum: the Raft configuration cannot be read.",
-            quorum is not null && quorum.HealthyVoters == quorum.Voters
-                ? Advice.Run(
-                    "All voters are healthy, so the set needs another voter first. To check the servers",
-                    $"Get-ConsulPet"
-                )
-                : Advice.Run("Retry when all servers are healthy voters. To check the servers", $"Get-ConsulPet")
-        );
+    public static PlanRefusal RefuseQuorumLoss(string step, RaftQuorum? quorum)
+    {
+        // Autopilot notices the loss of a voter later than Kubernetes and gossip do.
+        bool isReportOutdated = quorum?.HealthyVoters > quorum?.Required;
+        string message = quorum switch
+        {
+            null => $"{step} could lose quorum: the Raft configuration cannot be read.",
+            _ when isReportOutdated => $"{step} could lose quorum: another voter is stopping, or has just failed.",
+            _ => $"{step} would lose quorum: {quorum.Summary}",
+        };
+        string action =
+            quorum is not null && quorum.HealthyVoters == quorum.Voters && !isReportOutdated
+                ? "All voters are healthy, so the set needs another voter first."
+                : "Retry when all servers are healthy voters.";
+        return new(ErrorId.QuorumWouldBeLost, message, Advice.Run($"{action} To check the servers", $"Get-ConsulPet"));
+    }
 
     public static PlanRefusal RefuseUnknownServer(string name, PetSetObservation observation)
     {

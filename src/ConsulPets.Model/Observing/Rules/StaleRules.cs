@@ -287,7 +287,7 @@ internal static class StaleRules
         CreateStalePet(observation, kind, member.Name, reason) with
         {
             NodeId = member.NodeId,
-            Address = FormattableString.Invariant($"{member.Address}:{member.Port}"),
+            Address = member.GossipAddress,
             MemberStatus = member.Status.ToString(),
         };
 

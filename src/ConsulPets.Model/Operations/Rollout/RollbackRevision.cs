@@ -91,4 +91,17 @@ internal static class RollbackRevision
             select revision;
         return revisionsInUse.FirstOrDefault();
     }
+
+    /// <summary>Refuses a revision with other settings, which the chart keeps outside the Pod template.</summary>
+    public static PlanRefusal RefuseChartSettings(ObservedWorkload workload, long number) =>
+        new(
+            ErrorId.RollbackNeedsHelm,
+            FormattableString.Invariant($"Revision {number} of '{workload.Name}' had other settings of Consul. ")
+                + "They are in the ConfigMaps of the Helm chart, which a rollback does not restore.",
+            Advice.Run(
+                "Run 'helm upgrade' with the previous values and '--set server.updatePartition=99', "
+                    + $"and then 'Update-ConsulPetSet {workload.Name}'. To find the revision with these values",
+                $"helm history {workload.ChartRelease}"
+            )
+        );
 }

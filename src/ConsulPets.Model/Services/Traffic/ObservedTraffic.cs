@@ -76,11 +76,7 @@ internal sealed record TrafficTarget(string Host, int Port = 0)
         Host is "localhost" or "0.0.0.0" or "::"
         || (IPAddress.TryParse(Host, out IPAddress? address) && IPAddress.IsLoopback(address));
 
-    public override string ToString()
-    {
-        string host = Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host;
-        return Port == 0 ? Host : FormattableString.Invariant($"{host}:{Port}");
-    }
+    public override string ToString() => Port == 0 ? Host : NetworkAddress.Join(Host, Port);
 
     private static bool IsHostCharacter(char character) =>
         char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_' or ':';

@@ -57,6 +57,9 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
     public int? KeepRemote { get; set; }
 
     [Parameter]
+    public SwitchParameter AllowUnencrypted { get; set; }
+
+    [Parameter]
     public SwitchParameter RunNow { get; set; }
 
     [Parameter]
@@ -84,6 +87,11 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         );
         string question = $"Schedule backups of {DescribePetSet(cluster, workload)}?";
         BackupDestination? destination = plan.Schedule.Destination;
+        if (plan.StartsPlainUploads && !AllowUnencrypted)
+        {
+            throw destination!.RefusePlainUploads().ToException(target);
+        }
+
         List<string> notes = GetNotes(plan);
         if (Destination is [.., ' '])
         {
@@ -92,14 +100,6 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
 
         string[] gitOpsWarnings = await CheckControllerAsync(cluster, plan.ChangedCronJob, GitOpsRules.Backups, Force);
         if (!await ConfirmAsync(TableText.FormatPlan(target, plan.Steps), question, notes, gitOpsWarnings))
-        {
-            return;
-        }
-
-        string encryptionWarning =
-            $"The backups of {target} are no longer encrypted if they go to {destination?.Path}. "
-            + "Everyone who can read them gets all keys and ACL tokens.";
-        if (plan.EndsEncryption && !await ConfirmAlwaysAsync($"{encryptionWarning} Upload them without encryption?"))
         {
             return;
         }
@@ -135,11 +135,6 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
     private static List<string> GetNotes(BackupPlan plan)
     {
         List<string> notes = [];
-        if (plan.EndsEncryption)
-        {
-            notes.Add("This change ends the encryption of the uploads.");
-        }
-
         if (plan.Schedule.Destination is { } destination)
         {
             string encryption = destination.IsEncrypted switch

@@ -29,11 +29,6 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
 
     private protected override bool IsGate => Quiet;
 
-    private protected override bool AnswersEachInput => true;
-
-    // False would count as true after the answer for an earlier input.
-    private protected override bool IsAssertion => Quiet && MyInvocation.ExpectingInput;
-
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);

@@ -27,6 +27,9 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
     [PetSetRow]
     public override PetSetReference? PetSet { get; set; }
 
+    [Parameter]
+    public SwitchParameter Stale { get; set; }
+
     [Parameter(ValueFromPipeline = true)]
     public PSObject? InputObject { get; set; }
 
@@ -43,7 +46,7 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         if (isText && !HasScriptBlockArgument)
         {
             throw ErrorRecords.InvalidArgument(
-                $"'{input!.Text}' from the pipeline names a key, so it cannot be used together with -Key.",
+                $"'{KeyInput.Show(input!.Text!)}' from the pipeline names a key, so it cannot be used together with -Key.",
                 "Omit -Key. Specify a pet set with -PetSet, or pipe it from Get-ConsulPetSet.",
                 input.Text
             );
@@ -51,7 +54,7 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
 
         Resolver.CheckInput(PetSet);
         RequireLocationFromInput();
-        await ListAsync(await OpenForReadingAsync(BoundLocation, PetSet, ReadOrder.PreferLeader));
+        await ListAsync(await OpenForReadingAsync(BoundLocation, PetSet, ReadOrder.PreferLeader, Stale));
     }
 
     // Otherwise, input that names nothing would select all keys, which the next command can delete.
@@ -91,7 +94,7 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
 
         if (!sources.TryGetValue(target, out DataSource? source))
         {
-            source = await OpenForReadingAsync(target, SpecifiedPetSet, ReadOrder.PreferLeader);
+            source = await OpenForReadingAsync(target, SpecifiedPetSet, ReadOrder.PreferLeader, Stale);
             sources[target] = source;
         }
 
@@ -111,7 +114,7 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         var reader = new KeyReader(source);
         List<KeyPattern> earlierPatterns = [];
         List<ConsulPetsException> deferredErrors = [];
-        foreach (string text in Key)
+        foreach (string text in Key.Select(KeyInput.RequireShortName))
         {
             // With an empty variable, "$prefix/*" must not select all keys.
             bool lacksPrefix = text is ['/', '*' or '?', ..];
@@ -189,14 +192,13 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         ShellCommand location = source.Set is { } set
             ? ShellCommand.Create($"-PetSet {set.Workload.Name}")
             : ShellCommand.Create($"-Address {source.Address}");
-        return new(
-            ErrorId.KeyNotFound,
-            $"{source.Name} has no key '{pattern.Prefix}'.",
-            Advice.Run(
+        var key = new KeyEntry(pattern.Prefix, []);
+        Advice advice = key.IsShownWhole
+            ? Advice.Run(
                 "Check the case. To list the keys that start with this name",
                 $"Get-ConsulKey {pattern.Text + "*"} {location}"
-            ),
-            pattern.Prefix
-        );
+            )
+            : new Advice("Check that the command gets the name of a key, and not a value or a whole file.");
+        return new(ErrorId.KeyNotFound, $"{source.Name} has no key '{key}'.", advice, pattern.Prefix);
     }
 }

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Hosting;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Commands;
@@ -10,13 +11,21 @@ namespace ConsulPets.Commands;
 /// </summary>
 public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
 {
+    // The objects for one key, beside its name and its value.
+    private const int BytesPerKey = 500;
+
+    private static readonly long MaxInputBytes = Math.Min(1L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
+
     private readonly Dictionary<DataLocation, List<KeyEdit>> editsByTarget = [];
     private readonly HashSet<DataLocation> origins = [];
+    private long inputBytes;
 
     [Parameter]
     public SwitchParameter Force { get; set; }
 
     private protected sealed override bool CollectsInput => true;
+
+    private protected sealed override string Activity => "Changing the keys of";
 
     private protected virtual bool WritesResults => false;
 
@@ -66,6 +75,18 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
     /// <param name="input">The object that the key is from, or null.</param>
     private protected void Add(KeyEdit edit, KeyInput? input)
     {
+        inputBytes += BytesPerKey + (edit.Name.Length * sizeof(char)) + (edit.Value?.Length ?? 0);
+        if (inputBytes > MaxInputBytes)
+        {
+            throw ErrorRecords.InvalidArgument(
+                FormattableString.Invariant(
+                    $"The keys need more than {MaxInputBytes >> 20} MiB of memory. Nothing was changed."
+                ),
+                "Split the input, for example by prefix, and run the command for each part.",
+                MyInvocation.MyCommand.Name
+            );
+        }
+
         DataLocation target = GetTarget(input);
         if (!editsByTarget.TryGetValue(target, out List<KeyEdit>? edits))
         {

@@ -10,6 +10,9 @@ namespace ConsulPets.Commands;
 /// <summary>A name, a key, a copy of a key, or a row. Each method refuses what it cannot read exactly.</summary>
 internal sealed class KeyInput(PSObject item)
 {
+    // A transaction has room for such a name.
+    private const int MaxNameLength = 65_536;
+
     private readonly TableRow row = new(item);
     private readonly ConsulKeyValue? key = item.BaseObject as ConsulKeyValue;
 
@@ -23,6 +26,9 @@ internal sealed class KeyInput(PSObject item)
     public DataLocation? LiveOrigin => (key as ConsulKey)?.Location;
 
     public bool HasKey => Text is null && row.HasColumn(nameof(ConsulKey.Key));
+
+    public bool HasNullValue =>
+        key is null && Text is null && row.FindColumn(nameof(ConsulKey.Value)) is { Value: null };
 
     /// <summary>Whether Select-Object has dropped a part of the location from which a key was read.</summary>
     public bool HasLostOrigin =>
@@ -51,11 +57,12 @@ internal sealed class KeyInput(PSObject item)
                 .. items.Select(static item => (byte)Unwrap(item)!),
             ],
             null => throw Refuse(
-                $"The value of the key '{name}' is missing or null.",
-                "Specify -Value. An empty value is ''. For binary data, pipe the key directly from Get-ConsulKey."
+                $"The value of the key '{Show(name)}' is missing or null.",
+                "Specify -Value. An empty value is ''. For binary data, pipe the key directly from Get-ConsulKey. "
+                    + "In a CSV file, end the last row with a line break."
             ),
             var other => throw Refuse(
-                $"The value of the key '{name}' has the type {other.GetType().Name}.",
+                $"The value of the key '{Show(name)}' has the type {other.GetType().Name}.",
                 "Specify text, a number, a Boolean, or a byte array. To store an object, use ConvertTo-Json."
             ),
         };
@@ -77,8 +84,9 @@ internal sealed class KeyInput(PSObject item)
         if (!HasKey)
         {
             throw Refuse(
-                "The input has no column 'Key'.",
-                "Pipe names, keys from Get-ConsulKey, or rows with that column. Specify a pet set with -PetSet."
+                $"The input has no column 'Key', only {Phrases.List([.. row.Headers.Take(5).Select(static header => $"'{Show(header)}'")])}.",
+                "In a CSV file, the header must be the first line. Pipe names, keys from Get-ConsulKey, or rows with that column. "
+                    + "Specify a pet set with -PetSet."
             );
         }
 
@@ -96,7 +104,7 @@ internal sealed class KeyInput(PSObject item)
         if (!isLive && !hasDefaultScope)
         {
             throw Refuse(
-                $"The key '{name}' is from a namespace or a partition of Consul Enterprise.",
+                $"The key '{Show(name)}' is from a namespace or a partition of Consul Enterprise.",
                 "Pipe it to Restore-ConsulSnapshot, or remove the columns 'ConsulNamespace' and 'ConsulPartition'."
             );
         }
@@ -104,6 +112,7 @@ internal sealed class KeyInput(PSObject item)
         return new KeyEdit(name)
         {
             HasExactName = index is not null,
+            IsHeader = key is null && row.RepeatsHeader,
             LastRead = isLive && index is not null ? (origin, index.Value) : null,
         };
     }
@@ -125,13 +134,35 @@ internal sealed class KeyInput(PSObject item)
             _ => DataLocation.Default,
         };
 
-    public ulong? ReadFlags(string name) => ReadNumber(nameof(ConsulKey.Flags), name, ulong.MaxValue);
-
-    public byte[] ReadValue(string name)
+    public ulong? ReadFlags(string name)
     {
+        bool hasMisnamedFlags =
+            Text is null
+            && !row.HasColumn(nameof(ConsulKey.Flags))
+            && ulong.TryParse(row.ReadCell("Flag"), out ulong flags)
+            && flags > 0;
+        return hasMisnamedFlags
+            ? throw Refuse(
+                $"The key '{Show(name)}' has a number in the column 'Flag', which the command does not read.",
+                "Rename the column to 'Flags', or remove it."
+            )
+            : ReadNumber(nameof(ConsulKey.Flags), name, ulong.MaxValue);
+    }
+
+    /// <param name="acceptsNull">Whether null stands for an empty cell.</param>
+    public byte[] ReadValue(string name, bool acceptsNull)
+    {
+        if (Text is not null)
+        {
+            throw Refuse(
+                "The input is text, which names a key, but there is no value.",
+                "Specify -Value, or -Key to store the text itself. To load a table, use Import-Csv."
+            );
+        }
+
         PSPropertyInfo column = row.FindColumn(nameof(ConsulKey.Value))
             ?? throw Refuse(
-                $"The input has no value for the key '{name}'.",
+                $"The input has no value for the key '{Show(name)}'.",
                 "Add the column 'Value', or specify -Value."
             );
 
@@ -144,17 +175,17 @@ internal sealed class KeyInput(PSObject item)
         if (HasEncodedValue())
         {
             throw Refuse(
-                $"The key '{name}' is from Consul's HTTP API or from 'consul kv export', so its value is Base64.",
+                $"The key '{Show(name)}' is from Consul's HTTP API or from 'consul kv export', so its value is Base64.",
                 "Pipe the keys from Get-ConsulKey, or use 'consul kv import'."
             );
         }
 
         // Export-Csv writes an empty cell for binary data.
-        byte[] value = ToBytes(column.Value, name);
+        byte[] value = ToBytes(column.Value ?? (acceptsNull ? string.Empty : null), name);
         if (value.Length == 0 && row.ReadCell(nameof(ConsulKey.Size)) is not (null or "0"))
         {
             throw Refuse(
-                $"The value of the key '{name}' is empty, but its 'Size' is not 0, so binary data can be missing.",
+                $"The value of the key '{Show(name)}' is empty, but its 'Size' is not 0, so binary data can be missing.",
                 "Pipe the keys directly from Get-ConsulKey. To write an empty value, remove the column 'Size'."
             );
         }
@@ -165,7 +196,18 @@ internal sealed class KeyInput(PSObject item)
     public static string RequireName(string? name) =>
         string.IsNullOrEmpty(name)
             ? throw Refuse("The name of a key is missing.", "Specify -Key, or fill the column 'Key' in each row.")
-            : RequireUnicode(name, "name", name);
+            : RequireUnicode(RequireShortName(name), "name", name);
+
+    public static string RequireShortName(string name) =>
+        name.Length > MaxNameLength
+            ? throw Refuse(
+                FormattableString.Invariant($"The name '{Show(name)}' has more than {MaxNameLength:N0} characters."),
+                "Check that the command gets the name of a key, and not a value or a whole file."
+            )
+            : name;
+
+    /// <summary>Returns a name for a message.</summary>
+    public static string Show(string name) => new KeyEntry(name, []).ToString();
 
     private static ConsulPetsException Refuse(string message, string action) =>
         ErrorRecords.InvalidArgument($"{message} Nothing was changed.", action, nameof(ConsulKey.Key));
@@ -191,7 +233,7 @@ internal sealed class KeyInput(PSObject item)
     private static string RequireUnicode(string text, string part, string name) =>
         text.EnumerateRunes().Contains(Rune.ReplacementChar)
             ? throw Refuse(
-                $"The {part} of the key '{name}' has a character that was not decoded.",
+                $"The {part} of the key '{Show(name)}' has a character that was not decoded.",
                 "Save the file as UTF-8, or specify its -Encoding. Specify binary data as a byte array."
             )
             : text;
@@ -239,7 +281,7 @@ internal sealed class KeyInput(PSObject item)
         return ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) && number <= max
             ? number
             : throw Refuse(
-                $"The column '{column}' of the key '{name}' is not a whole number from 0 to {max}.",
+                $"The column '{column}' of the key '{Show(name)}' is not a whole number from 0 to {max}.",
                 "Correct the cell. In Excel, format the column as text, because Excel rounds large numbers."
             );
     }

@@ -11,6 +11,7 @@ namespace ConsulPets.Commands;
 public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
 {
     private bool hasPipedValue;
+    private string? keyWithoutCell;
 
     // The binding by name lets a script block compute the name for each input object.
     [Parameter(Position = 0, ValueFromPipelineByPropertyName = true)]
@@ -50,6 +51,15 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
         }
         else if (input is { IsBlank: false })
         {
+            if (keyWithoutCell is not null)
+            {
+                throw ErrorRecords.InvalidArgument(
+                    $"The row of the key '{KeyInput.Show(keyWithoutCell)}' has no cell 'Value'. Nothing was changed.",
+                    "Complete the row, or remove it.",
+                    keyWithoutCell
+                );
+            }
+
             KeyEdit edit = input.ReadKey(SpecifiedLocation);
             if (hasKey && Key != edit.Name)
             {
@@ -57,8 +67,12 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
                 edit = new KeyEdit(KeyInput.RequireName(Key));
             }
 
-            byte[] value = hasValue ? KeyInput.ToBytes(Value, edit.Name) : input.ReadValue(edit.Name);
-            Add(edit with { Value = value, Flags = Flags ?? input.ReadFlags(edit.Name) }, input);
+            // Import-Csv returns null for an empty cell at the end of the file, and for the cells that a row lacks.
+            bool canBeLastCell = !hasValue && input.HasNullValue && CallingStatement.ReadsCsv(MyInvocation);
+            keyWithoutCell = canBeLastCell ? edit.Name : null;
+            byte[] value = hasValue ? KeyInput.ToBytes(Value, edit.Name) : input.ReadValue(edit.Name, canBeLastCell);
+            ulong? flags = Flags ?? (edit.IsHeader ? null : input.ReadFlags(edit.Name));
+            Add(edit with { Value = value, Flags = flags }, input);
         }
     }
 
@@ -74,7 +88,7 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
         if (!isOneValue)
         {
             throw ErrorRecords.InvalidArgument(
-                $"The pipeline does not have exactly one text for the key '{Key}'. Nothing was changed.",
+                $"The pipeline does not have exactly one text for the key '{KeyInput.Show(Key!)}'. Nothing was changed.",
                 "Specify the value with -Value. To read a whole file, use Get-Content -Raw.",
                 Key
             );

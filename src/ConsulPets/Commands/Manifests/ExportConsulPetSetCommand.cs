@@ -39,7 +39,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
             throw new ConsulPetsException(
                 ErrorId.ManifestContainsSecret,
                 $"{problem} The export would show it.",
-                "Move the value to a Secret. To export it anyway, add -IncludeSecret. "
+                $"Move the value to a Secret.{OfferSecrets("it")} "
                     + "For how to move a setting of Consul, run: Get-Help Update-ConsulPetSet -Examples",
                 set.Name
             );
@@ -60,8 +60,8 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         {
             string secrets = string.Join(", ", export.MissingSecrets);
             await WarnAsync(
-                $"The export of '{set.Namespace}/{set.Name}' does not include the Secrets {secrets}. "
-                    + "To export their values, use -IncludeSecret."
+                $"The export of '{set.Namespace}/{set.Name}' does not include the Secrets {secrets}."
+                    + OfferSecrets("their values")
             );
         }
 
@@ -134,4 +134,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
             LogVerbose($"written: {file}");
         }
     }
+
+    private string? OfferSecrets(string subject) =>
+        GitOps ? null : $" To export {subject} to a file that stays out of version control, add -IncludeSecret.";
 }

@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Quorum;
+using ConsulPets.Engine.Snapshots;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
@@ -18,7 +19,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
 {
     [Parameter(Position = 1)]
     [ValidateNotNullOrEmpty]
-    public string Path { get; set; } = ".";
+    public string? Path { get; set; }
 
     [Parameter]
     [ValidateNotNullOrEmpty]
@@ -28,7 +29,9 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        string fullPath = await ResolvePathAsync(Path);
+        string fullPath = Path is null
+            ? System.IO.Path.Combine(SnapshotFile.UserFolder, $"{workload.Namespace}-{workload.Name}")
+            : await ResolvePathAsync(Path);
         var repairer = new QuorumRepairer(WithProgress(cluster, $"Repairing {target}"), workload, fullPath)
         {
             LostServers = LostServer,
@@ -68,6 +71,11 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             if (!await ConfirmAsync(description, question, notes, []))
             {
                 return;
+            }
+
+            if (Path is null && outline.LastLogEntry is not null)
+            {
+                SnapshotFile.CreateFolder(fullPath, nameof(Path));
             }
 
             // PowerShell drops warnings after Ctrl-C.

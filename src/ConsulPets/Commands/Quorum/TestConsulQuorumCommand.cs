@@ -87,8 +87,12 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            LogVerbose(
-                $"No server runs on '{node}', and your account cannot list nodes. Check that the name is correct."
+            throw new ConsulPetsException(
+                exception.ErrorId,
+                $"No server runs on '{node}', and your account cannot check whether that node exists.",
+                "Get the permission to list nodes. Or name the servers that would fail with -Without.",
+                node,
+                exception
             );
         }
     }

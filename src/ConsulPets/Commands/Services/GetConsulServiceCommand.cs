@@ -28,6 +28,9 @@ public sealed class GetConsulServiceCommand : DataCmdlet
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
+    [Parameter]
+    public SwitchParameter Stale { get; set; }
+
     [Parameter(ValueFromPipeline = true)]
     public PSObject? InputObject { get; set; }
 
@@ -104,7 +107,7 @@ public sealed class GetConsulServiceCommand : DataCmdlet
 
     private async Task ListAsync(string[] names, DataLocation location, PetSetReference? petSet)
     {
-        DataSource source = await OpenForReadingAsync(location, petSet, ReadOrder.PreferFollower);
+        DataSource source = await OpenForReadingAsync(location, petSet, ReadOrder.PreferFollower, Stale);
         var reader = new InstanceReader(source);
         bool isDiscovered =
             source.Set is { } set

@@ -54,10 +54,16 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
 
     [Parameter]
     [ValidateNotNullOrEmpty]
-    public string PreviousPath { get; set; } = ".";
+    public string? PreviousPath { get; set; }
 
     [Parameter]
     public SwitchParameter SkipTest { get; set; }
+
+    [Parameter]
+    public SwitchParameter AllowNoAcl { get; set; }
+
+    [Parameter]
+    public SwitchParameter TakeOver { get; set; }
 
     [Parameter]
     public SwitchParameter Force { get; set; }
@@ -103,7 +109,12 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await Resolver.FindOnePetSetAsync(cluster, petSet);
         string previousPath = await ResolvePreviousPathAsync(workload);
-        var request = new RestoreRequest(path, snapshot, previousPath, Force, SkipTest) { Backup = Backup };
+        var request = new RestoreRequest(path, snapshot, previousPath, Force, SkipTest)
+        {
+            Backup = Backup,
+            AllowsNoAcl = AllowNoAcl,
+            TakesOver = TakeOver,
+        };
         string target = workload.FullName;
         var restorer = new SnapshotRestorer(cluster, workload, request);
         (PetSetObservation set, RestoreState? interruptedRestore) = await restorer.PlanAsync(StopToken);
@@ -206,7 +217,12 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
     }
 
     private async Task<string> ResolvePreviousPathAsync(ObservedWorkload workload) =>
-        SnapshotFile.ResolvePath(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
+        PreviousPath is null
+            ? SnapshotFile.GetTimestampedPath(
+                System.IO.Path.Combine(SnapshotFile.UserFolder, $"{workload.Namespace}-{workload.Name}-previous.snap"),
+                DateTime.UtcNow
+            )
+            : SnapshotFile.ResolvePath(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
 
     private static void RequireNewFile(string previousPath)
     {
@@ -265,6 +281,11 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
                 $"The data of {target} from before the interrupted restore of '{interruptedRestore.File}' is "
                     + $"in {earlierLocation}"
             );
+        }
+
+        if (PreviousPath is null && !isResuming)
+        {
+            SnapshotFile.CreateFolder(SnapshotFile.UserFolder, nameof(PreviousPath));
         }
 
         var missingRecords = new List<string>();

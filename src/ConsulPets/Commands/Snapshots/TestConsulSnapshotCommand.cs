@@ -56,8 +56,6 @@ public sealed class TestConsulSnapshotCommand : ClusterCmdlet
 
     private protected override bool IsGate => Quiet;
 
-    private protected override bool AnswersEachInput => true;
-
     // A script can delete a snapshot for which the answer is false, so a lost cluster must stop it instead.
     private protected override bool IsAssertion => Quiet;
 

@@ -13,6 +13,9 @@ internal sealed class TableRow(PSObject row)
     /// <summary>Whether the row has no value, like the rows with which spreadsheets end a file.</summary>
     public bool IsBlank => Headers.All(header => ReadCell(header) is null);
 
+    /// <summary>Whether each cell has the name of its column, as where two files were joined.</summary>
+    public bool RepeatsHeader => Headers.All(header => ReadCell(header)?.Trim('\uFEFF', '"') == header);
+
     /// <summary>Whether the row is the result of a check, also from a file or with only some properties.</summary>
     public bool IsCheck
     {

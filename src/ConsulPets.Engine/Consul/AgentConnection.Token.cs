@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+
+namespace ConsulPets.Engine.Consul;
+
+/// <content>Keeps a token that can be for any cluster from servers that have no ACLs.</content>
+internal sealed partial class AgentConnection
+{
+    // Only a restart turns ACLs on or off. Consul logs each question as an error.
+    private static readonly ConcurrentDictionary<(string Pod, int Restarts), bool> AclsByProcess = new();
+
+    /// <summary>The agent's Pod, if the agent gets the token only if it has ACLs.</summary>
+    public ObservedPod? PodThatNeedsAcls { get; set; }
+
+    private async Task<string?> GetTokenAsync(CancellationToken cancellationToken)
+    {
+        if (token is null)
+        {
+            return credentials is null ? null : await credentials.GetTokenAsync(cancellationToken);
+        }
+
+        bool isNeeded = PodThatNeedsAcls is not { } pod || await HasAclsAsync(pod, cancellationToken);
+        return isNeeded ? token : null;
+    }
+
+    private async Task<bool> HasAclsAsync(ObservedPod pod, CancellationToken cancellationToken)
+    {
+        if (AclsByProcess.TryGetValue((pod.Uid, pod.Restarts), out bool hasAcls))
+        {
+            return hasAcls;
+        }
+
+        // The path lacks an ID, so the agent answers without a leader: with status 400 if it has ACLs.
+        ConsulResponse response = await GetWithoutTokenAsync("v1/acl/token/", cancellationToken);
+        hasAcls = !ConsulClient.AclsAreOff(response);
+        if (!hasAcls || response.Status == 400)
+        {
+            AclsByProcess[(pod.Uid, pod.Restarts)] = hasAcls;
+        }
+
+        return hasAcls;
+    }
+}

@@ -1,0 +1,47 @@
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>The secrets of one cluster do not reach another one.</summary>
+public sealed class ForeignSecretsScenario
+{
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Tokens_reach_only_the_servers_that_they_are_for(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "foreign");
+        using Shell shell = ns.Shell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("prod", $"-Replicas 1 -Acl {ShortTimers}");
+        shell.Bootstrap("open", $"-Replicas 1 {ShortTimers}");
+
+        string output = UserScript.Run(
+            ns,
+            """
+            function Show-Error([scriptblock] $Command) { try { $null = & $Command; 'ok' } catch { $_.FullyQualifiedErrorId } }
+            $ErrorActionPreference = 'Stop'
+            $ConfirmPreference = 'None'
+            $env:XDG_DATA_HOME = "$PWD/data"
+            $env:CONSUL_HTTP_TOKEN = New-Guid
+            "unknown token: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            $null = Connect-ConsulPetSet open -SetEnvironment
+            "exported: [$env:CONSUL_HTTP_TOKEN]"
+            Disconnect-ConsulPetSet -All
+
+            $env:CONSUL_HTTP_ADDR = 'consul.example:8500'
+            Set-ConsulKey a 1 -PetSet prod -WhatIf
+            "other address: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+
+            $null = Save-ConsulSnapshot prod -Path prod.snap
+            "copy: $(Show-Error { Restore-ConsulSnapshot prod.snap open -SkipTest }), keys: $(@(Get-ConsulKey * open).Count)"
+            "own: $(Show-Error { Restore-ConsulSnapshot prod.snap prod -SkipTest })"
+            "allowed: $(Show-Error { Restore-ConsulSnapshot prod.snap open -SkipTest -AllowNoAcl })"
+            "here: $((Get-Item *.snap).Name), saved: $((Get-Item data/ConsulPets/snapshots/*.snap).Count)"
+            """
+        );
+
+        Assert.Contains("unknown token: ConsulPermissionDenied", output, StringComparison.Ordinal);
+        Assert.Contains("exported: []", output, StringComparison.Ordinal);
+        Assert.Matches("(?s)What if:.*management\\s+token.*other address: ok", output);
+        Assert.Matches("(?s)copy: SnapshotNeedsAcls.*keys: 0.*own: ok.*allowed: ok", output);
+        Assert.Contains("here: prod.snap, saved: 2", output, StringComparison.Ordinal);
+    }
+}
