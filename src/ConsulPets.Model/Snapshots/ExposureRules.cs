@@ -59,8 +59,9 @@ internal static class ExposureRules
             request.Time >= set.Workload.Created
             && request.Time < loss?.Time
             && PodNaming.FindSetName(snapshot.Servers) == set.Workload.Name;
+        MeshCASettings? current = destination.CA.IfRead();
         bool hasMesh =
-            destination.CA.TryGet(out MeshCASettings? current, out ObservedFailure? failure) || failure is not null;
+            current is not null || destination.CA.Failure is not null;
         bool contactsCA = hasMesh && HasExternalCA(snapshot) && !IsSameCA(snapshot.CASettings!, current);
         bool contactsPeers = destination.HasPeering && HasPeerings(snapshot);
         if (hasSameDomain || isLostData || !(contactsCA || contactsPeers))

@@ -42,6 +42,7 @@ public sealed class ExportedVariablesTests : IDisposable
     [Fact]
     public void Token_of_the_user_stays_valid_for_child_processes()
     {
+        using var noAddress = new EnvironmentVariables((Address, null));
         using var export = new ExportedVariables("http://first", "my", null);
 
         Assert.Null(Environment.GetEnvironmentVariable("CONSULPETS_TOKEN_SCOPE"));
@@ -54,7 +55,7 @@ public sealed class ExportedVariablesTests : IDisposable
         try
         {
             File.WriteAllText(file, "filed\n");
-            using var tokenFile = new EnvironmentVariables((Token, null), ("CONSUL_HTTP_TOKEN_FILE", file));
+            using var tokenFile = new EnvironmentVariables((Address, null), (Token, null), ("CONSUL_HTTP_TOKEN_FILE", file));
             using var export = new ExportedVariables("http://first", "filed", null);
 
             Assert.Null(Environment.GetEnvironmentVariable("CONSULPETS_TOKEN_SCOPE"));

@@ -128,11 +128,11 @@ public class SurroundingsTests : FakeClusterTest
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration,
         // and revisions. The mesh CA and the Services need two requests each. Each server gets one for df, three
-        // ordinary reads, one for its log, and three for the origin of its data. The backups need two more. If a
+        // ordinary reads, one for its log, and three for the origin of its data. The search for a loss needs five. If a
         // response takes more than half a second, the route to the Pod is tested with a request for the leader.
         IEnumerable<FakeRequest> sent = Lab.Server.Requests.Skip(before);
         Assert.Equal(
-            17 + (8 * replicas),
+            20 + (8 * replicas),
             sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal))
         );
     }

@@ -142,8 +142,11 @@ public class NamedRestartTests : FakeClusterTest
     {
         Lab.Set.SetReady("consul-2", isReady);
         Lab.Set.Cluster.Change("default", "pods", "consul-2", pod =>
-            pod["status"]!["conditions"]![0]!["lastTransitionTime"] = Lab.Cluster.Clock.GetUtcNow()
-        );
+        {
+            DateTimeOffset now = Lab.Cluster.Clock.GetUtcNow();
+            pod["status"]!["conditions"]![0]!["lastTransitionTime"] = now;
+            pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = now;
+        });
         RefuseEvictions(1);
         string uid = Uid("consul-1");
         await RunAsync(Restart);

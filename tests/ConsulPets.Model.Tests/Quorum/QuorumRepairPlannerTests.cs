@@ -52,7 +52,7 @@ public class QuorumRepairPlannerTests
     }
 
     [Theory]
-    [InlineData(49, ErrorId.ServerDataDiffers)]
+    [InlineData(49, ErrorId.DataLost)]
     [InlineData(50, null)]
     public void Leader_must_have_the_log_of_the_survivor(long leaderIndex, ErrorId? error)
     {
