@@ -124,6 +124,26 @@ internal sealed class BackupReader(KubernetesApi api)
             Destination = DestinationPod.FindDestination(cronJob),
         };
 
+    /// <summary>Returns the backups of one set that its last Job has listed, newest first.</summary>
+    public async Task<DatedBackup[]> ReadDatesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ObservedBackups> schedules = await ReadAsync(
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        );
+        IReadOnlyList<ConsulBackup> backups = schedules is [{ Report: { } report }] ? report.Backups : [];
+        return
+        [
+            .. backups.Select(static backup => new DatedBackup(
+                backup.Name,
+                backup.Time,
+                backup.IsTested,
+                backup.IsLastBeforeLoss
+            )),
+        ];
+    }
+
     private ObservedBackups ParseBackups(JsonElement cronJob, IReadOnlyList<JsonElement> pods)
     {
         string setName = GetVariable(cronJob, BackupManifest.SetVariable);

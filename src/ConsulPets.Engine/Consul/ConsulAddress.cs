@@ -18,7 +18,9 @@ internal sealed record ConsulAddress
 
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
-    /// <summary>Returns whether the token, the password, and the namespace in the environment are for a target.</summary>
+    /// <summary>
+    /// Returns whether the token, the password, and the namespace in the environment are for a target.
+    /// </summary>
     /// <param name="address">Null for a pet set.</param>
     public static bool IsEnvironmentFor(string? address)
     {

@@ -19,7 +19,7 @@ internal sealed class ReadHistory
 /// </remarks>
 internal sealed class ReadAhead : IDisposable
 {
-    private const int MaxReads = 64;
+    private const int MaxReads = 128;
     private static readonly AsyncLocal<ReadAhead?> Current = new();
 
     private readonly ReadHistory history;

@@ -17,7 +17,9 @@ internal sealed class BootstrapStopper(ClusterConnection cluster, ObservedWorklo
     private static readonly TimeSpan MaxBackOff = TimeSpan.FromMinutes(6);
     private readonly ConcurrentQueue<string> stoppedServers = new();
 
-    /// <summary>Returns the servers that this class or their start guard has stopped, and that will start again.</summary>
+    /// <summary>
+    /// Returns the servers that this class or their start guard has stopped, and that will start again.
+    /// </summary>
     public async Task<IEnumerable<string>> FindStoppedServersAsync(
         PetSetObservation set,
         CancellationToken cancellationToken

@@ -14,6 +14,9 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     /// <summary>Receives the records that are missing after the restore.</summary>
     public Action<string>? OnMissing { get; init; }
 
+    /// <inheritdoc cref="DataHistoryReader.ReadBackups"/>
+    public BackupDatesReader? ReadBackups { get; init; }
+
     /// <summary>The snapshot of the data from before the restore. Null if an earlier run saved it.</summary>
     public ConsulSnapshot? PreviousSnapshot { get; private set; }
 
@@ -202,8 +205,11 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
         }
     }
 
+    private DataHistoryReader CreateHistoryReader(PetSetObservation set) =>
+        new(Cluster, set) { AsksAllServers = true, ReadBackups = ReadBackups };
+
     private Task<DataLoss?> FindLossAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        new DataHistoryReader(Cluster, set) { AsksAllServers = true }.FindLossAsync(cancellationToken);
+        CreateHistoryReader(set).FindLossAsync(cancellationToken);
 
     private async Task CheckExposureAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
@@ -252,7 +258,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     // looks like a new start.
     private async Task AcceptLossAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        DataHistory history = await new DataHistoryReader(Cluster, set).ReadAsync(cancellationToken);
+        DataHistory history = await CreateHistoryReader(set).ReadAsync(cancellationToken);
         DataLoss? handledLoss = DataLoss.Find(set, history) ?? loss ?? DataLoss.FindUnnoticed(history);
         if (handledLoss is { Time: not null })
         {

@@ -4,7 +4,9 @@ namespace ConsulPets.Engine.Snapshots;
 /// <param name="IsStale">Whether a server returns its own data, instead of the leader's.</param>
 internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsStale)
 {
-    /// <summary>After a start, a server loads its last snapshot, and applies its log only when it has a leader.</summary>
+    /// <summary>
+    /// After a start, a server loads its last snapshot, and applies its log only when it has a leader.
+    /// </summary>
     public bool HasLoadedData { get; init; }
 
     /// <summary>What these servers lack although another one has it. Null if no gap is known.</summary>

@@ -20,7 +20,9 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     /// </summary>
     public bool? IsEncrypted { get; init; }
 
-    /// <summary>Returns whether this destination can get unencrypted backups that the present one does not get.</summary>
+    /// <summary>
+    /// Returns whether this destination can get unencrypted backups that the present one does not get.
+    /// </summary>
     public bool StartsPlainUploads(BackupDestination? current)
     {
         bool endsEncryption = current?.IsEncrypted is true && IsEncrypted is false;

@@ -134,7 +134,7 @@ internal sealed partial class SecretFilter
         && !SecretPatterns.IsHarmless(value)
         && !name.StartsWith("consulpets.io/", StringComparison.Ordinal);
 
-    // Copies a JSON value, and transforms each string and number in it. The transformation gets the field's name and value.
+    // Copies a JSON value, and transforms each string and number in it. The transformation also gets its name.
     private static JsonNode? Map(JsonNode? node, string name, Func<string, string, string> transform) =>
         node switch
         {

@@ -84,7 +84,9 @@ internal sealed record PetSetObservation
     /// </summary>
     public string? TokenProblem { get; init; }
 
-    /// <summary>Why the set did not receive the token in the environment. Null if it did, or if there is none.</summary>
+    /// <summary>
+    /// Why the set did not receive the token in the environment. Null if it did, or if there is none.
+    /// </summary>
     public WithheldToken? WithheldToken { get; init; }
 
     /// <summary>The missing permission, if the observation tolerates it.</summary>

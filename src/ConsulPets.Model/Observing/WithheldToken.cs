@@ -20,7 +20,8 @@ internal sealed record WithheldToken(string Explanation)
     /// <summary>Returns a note about the token that a command uses instead. Null if the set has none.</summary>
     public string? DescribeReplacement(ObservedWorkload set) =>
         set.Credentials.Token is { } secret
-            ? $"If the pet set has ACLs, the command uses the management token in the Secret '{secret.Name}'. {Explanation}"
+            ? $"If the pet set has ACLs, the command uses the management token in the Secret '{secret.Name}'. "
+                + Explanation
             : null;
 
     /// <summary>Returns whether a token could have avoided an error.</summary>

@@ -58,7 +58,9 @@ internal sealed record QuorumRepairObservation
     /// <summary>Whether this command has saved the data of the survivors.</summary>
     public bool IsSaved { get; init; }
 
-    /// <summary>The servers that start again, because this command has moved their peers.json or stopped them.</summary>
+    /// <summary>
+    /// The servers that start again, because this command has moved their peers.json or stopped them.
+    /// </summary>
     public IReadOnlyCollection<string> UnblockedServers { get; init; } = [];
 
     /// <summary>The servers whose logs show that they crash for another reason than a <c>peers.json</c>.</summary>

@@ -44,7 +44,9 @@ internal static class HostRules
         return authorities.Select(GetName).FirstOrDefault(IsPublic);
     }
 
-    /// <summary>Returns why a web page can have sent a request. Null if it is from a program, or from Consul's UI.</summary>
+    /// <summary>
+    /// Returns why a web page can have sent a request. Null if it is from a program, or from Consul's UI.
+    /// </summary>
     public static string? FindProblem(HttpHead request)
     {
         if (FindPublicName(request) is { } name)

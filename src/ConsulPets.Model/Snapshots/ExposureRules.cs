@@ -33,7 +33,8 @@ internal static class ExposureRules
             ErrorId.SnapshotNeedsAcls,
             $"'{request.File}' has ACL tokens, and '{set.Workload.Name}' has no ACLs. Everyone who can connect to it "
                 + "would get all keys, and the management token of the original servers.",
-            "Restore the snapshot into a pet set from 'New-ConsulPetSet -Secure'. To restore it here anyway, add -AllowNoAcl."
+            "Restore the snapshot into a pet set from 'New-ConsulPetSet -Secure'. "
+                + "To restore it here anyway, add -AllowNoAcl."
         );
     }
 
@@ -44,7 +45,9 @@ internal static class ExposureRules
         return hasPartners && !request.TakesOver && !HasOwnServer(request.Snapshot, set) && !IsOwnBackup(request, set);
     }
 
-    /// <summary>Refuses a copy that would replace the signing certificate of the original, or connect to its peers.</summary>
+    /// <summary>
+    /// Refuses a copy that would replace the signing certificate of the original, or connect to its peers.
+    /// </summary>
     /// <param name="loss">The loss after which the servers have neither their IDs nor their trust domain.</param>
     public static PlanRefusal? CheckTakeOver(
         RestoreRequest request,
@@ -60,8 +63,7 @@ internal static class ExposureRules
             && request.Time < loss?.Time
             && PodNaming.FindSetName(snapshot.Servers) == set.Workload.Name;
         MeshCASettings? current = destination.CA.IfRead();
-        bool hasMesh =
-            current is not null || destination.CA.Failure is not null;
+        bool hasMesh = current is not null || destination.CA.Failure is not null;
         bool contactsCA = hasMesh && HasExternalCA(snapshot) && !IsSameCA(snapshot.CASettings!, current);
         bool contactsPeers = destination.HasPeering && HasPeerings(snapshot);
         if (hasSameDomain || isLostData || !(contactsCA || contactsPeers))

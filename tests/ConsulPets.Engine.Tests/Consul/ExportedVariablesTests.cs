@@ -55,7 +55,11 @@ public sealed class ExportedVariablesTests : IDisposable
         try
         {
             File.WriteAllText(file, "filed\n");
-            using var tokenFile = new EnvironmentVariables((Address, null), (Token, null), ("CONSUL_HTTP_TOKEN_FILE", file));
+            using var tokenFile = new EnvironmentVariables(
+                (Address, null),
+                (Token, null),
+                ("CONSUL_HTTP_TOKEN_FILE", file)
+            );
             using var export = new ExportedVariables("http://first", "filed", null);
 
             Assert.Null(Environment.GetEnvironmentVariable("CONSULPETS_TOKEN_SCOPE"));

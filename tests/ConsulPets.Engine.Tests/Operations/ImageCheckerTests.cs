@@ -26,7 +26,7 @@ public class ImageCheckerTests
     [InlineData(
         "hashicorp/consul:1.22.0",
         """{"exitCode":0,"message":"Consul v1.22.0\nConfig validation failed: failed to parse /consul/config/a.json\n"}""",
-        ErrorId.ImageNotUsable
+        ErrorId.ServerConfigInvalid
     )]
     [InlineData("hashicorp/consl:1.22.0", NotFound, ErrorId.ImageNotUsable)]
     [InlineData(

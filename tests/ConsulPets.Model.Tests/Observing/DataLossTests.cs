@@ -1,5 +1,3 @@
-using ConsulPets.Backups;
-
 namespace ConsulPets.Model.Tests.Observing;
 
 /// <summary>The StatefulSet is ten days old.</summary>
@@ -30,7 +28,7 @@ public sealed class DataLossTests
     [Fact]
     public void Emptied_volumes_are_a_loss_if_a_backup_is_older_than_the_data()
     {
-        ConsulBackup last = Backup(Yesterday.AddHours(-1));
+        DatedBackup last = Backup(Yesterday.AddHours(-1));
         DataHistory history = Since(Yesterday) with { Backups = [Backup(Given.Now), last, Backup(Created.AddDays(1))] };
 
         Assert.Equal(last, DataLoss.Find(FirstClaims, history)?.LastBackup);
@@ -44,7 +42,7 @@ public sealed class DataLossTests
         bool isSuggested
     )
     {
-        ConsulBackup marked = Backup(Created.AddDays(1)) with { IsLastBeforeLoss = true };
+        DatedBackup marked = Backup(Created.AddDays(1)) with { IsLastBeforeLoss = true };
         DataHistory history = Since(Yesterday) with { Backups = [Backup(Created.AddDays(3)), marked] };
         PetSetObservation set = FirstClaims.Workload(workload =>
             workload with
@@ -116,16 +114,7 @@ public sealed class DataLossTests
     private static DataHistory Since(DateTimeOffset start) =>
         new() { Origins = [new("consul-0") { TrustDomain = "domain", Start = start }] };
 
-    private static ConsulBackup Backup(DateTimeOffset time) =>
-        new()
-        {
-            Name = $"{time:o}",
-            PetSet = "consul",
-            Namespace = "default",
-            Time = time.UtcDateTime,
-            Size = 1,
-            IsTested = true,
-        };
+    private static DatedBackup Backup(DateTimeOffset time) => new($"{time:o}", time, IsTested: true);
 
     private static PetSetObservation WithClaimsFrom(params DateTimeOffset[] times)
     {

@@ -110,14 +110,18 @@ public sealed partial class DocumentTests
                 .Order()
         );
 
-    // build.ps1 cuts longer release notes.
+    // build.ps1 cuts longer release notes, and then refers to the changelog for the rest.
     [Fact]
-    public void Each_release_in_the_changelog_fits_into_a_package()
+    public void Upgrade_steps_and_security_notes_of_each_release_fit_into_a_package()
     {
         string[] releases = File.ReadAllText(Repository.PathOf("CHANGELOG.md")).Split("\n## ")[1..];
         Assert.NotEmpty(releases);
-        Assert.All(releases, static release =>
-            Assert.True(release.Length <= 10_000, $"{release.Split('\n')[0]} has {release.Length} characters")
+        Assert.All(
+            releases.Select(static release =>
+                release.Split(["\n### Added", "\n### Changed", "\n### Fixed"], 2, StringSplitOptions.None)[0]
+            ),
+            static release =>
+                Assert.True(release.Length <= 9_000, $"{release.Split('\n')[0]} has {release.Length} characters")
         );
     }
 

@@ -70,12 +70,14 @@ public sealed class DriftCheckTests : FolderTest
     }
 
     [Theory]
-    [InlineData("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets", true)]
-    [InlineData("v1", "Secret", "secrets", false)]
-    public void Unreadable_object_is_no_proof_of_equality(string version, string kind, string plural, bool isError)
+    [InlineData("Service", "services", true)]
+    [InlineData("Secret", "secrets", false)]
+    public void Unreadable_object_is_no_proof_of_equality(string kind, string plural, bool isError)
     {
-        Server.On("GET", $".*/{plural}/extra", static call => call.StatusAsync(403, "Forbidden", "forbidden"));
-        Shell.Set("extra", $"apiVersion: {version}\nkind: {kind}\nmetadata:\n  name: extra\n");
+        Server.On("GET", $".*/{plural}/extra", static call =>
+            call.StatusAsync(403, "Forbidden", "User \"reader\" cannot get resource")
+        );
+        Shell.Set("extra", $"apiVersion: v1\nkind: {kind}\nmetadata:\n  name: extra\n");
         const string Compare = "Compare-ConsulPetSet consul $base, $extra @kube -ErrorAction Continue";
 
         Assert.Equal(

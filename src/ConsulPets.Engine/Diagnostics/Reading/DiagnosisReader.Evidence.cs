@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Security;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -57,7 +58,10 @@ internal sealed partial class DiagnosisReader
     }
 
     private Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
-        loss ??= new DataHistoryReader(cluster, set).FindLossAsync(cancellationToken);
+        loss ??= new DataHistoryReader(cluster, set)
+        {
+            ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
+        }.FindLossAsync(cancellationToken);
 
     private async Task<Evidence> AddSymptomsAsync(Evidence evidence, CancellationToken cancellationToken)
     {

@@ -63,7 +63,8 @@ internal static partial class EventFacts
     private static partial Regex ContainerPattern();
 
     [GeneratedRegex(
-        @"statuscode: \d{3}|dial tcp [\da-f.:\[\]]+ (connect: )?(connection refused|i/o timeout)|context deadline exceeded",
+        @"statuscode: \d{3}|dial tcp [\da-f.:\[\]]+ (connect: )?(connection refused|i/o timeout)"
+            + "|context deadline exceeded",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex KubeletErrorPattern();

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using ConsulPets.Backups;
-using ConsulPets.Engine.Backups;
 
 namespace ConsulPets.Engine.Observing;
+
+internal delegate Task<DatedBackup[]> BackupDatesReader(ObservedWorkload workload, CancellationToken cancellationToken);
 
 /// <summary>Reads the evidence for a <see cref="DataLoss"/>. It writes nothing, and no failure ends it.</summary>
 internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObservation set)
@@ -15,6 +15,9 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
     /// <summary>Whether servers that are not healthy are asked too, which can take until a timeout.</summary>
     public bool AsksAllServers { get; init; }
 
+    /// <summary>Returns the backups, newest first. A search for survivors does not need them.</summary>
+    public BackupDatesReader? ReadBackups { get; init; }
+
     public async Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
         DataLoss.Find(set, await ReadAsync(cancellationToken));
 
@@ -26,7 +29,10 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         }
 
         Task<IReadOnlyList<DataOrigin>> origins = ReadConfirmedOriginsAsync(cancellationToken);
-        Task<IReadOnlyList<ConsulBackup>?> backups = cluster.ReadOptionalAsync(ReadBackupsAsync, cancellationToken);
+        Task<DatedBackup[]?> backups = cluster.ReadOptionalAsync(
+            async token => DataLoss.KeepsData(set) && ReadBackups is not null ? await ReadBackups(workload, token) : [],
+            cancellationToken
+        );
         Task<ObservedClaim[]?> formerClaims = cluster.ReadOptionalAsync(ReadFormerClaimsAsync, cancellationToken);
         await Task.WhenAll(origins, backups, formerClaims);
         var history = new DataHistory
@@ -84,21 +90,6 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             cancellationToken
         );
         return origins.Items;
-    }
-
-    private async Task<IReadOnlyList<ConsulBackup>> ReadBackupsAsync(CancellationToken cancellationToken)
-    {
-        if (!DataLoss.KeepsData(set))
-        {
-            return [];
-        }
-
-        IReadOnlyList<ObservedBackups> schedules = await new BackupReader(cluster.Api).ReadAsync(
-            workload.Namespace,
-            workload.Name,
-            cancellationToken
-        );
-        return schedules is [{ Report: { } report }] ? report.Backups : [];
     }
 
     // A release of HashiCorp's chart has one set of servers. These two labels do not depend on its name.

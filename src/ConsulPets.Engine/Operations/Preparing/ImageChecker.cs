@@ -50,9 +50,11 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         ImageCheck[] checks = await Task.WhenAll(nodes.Select(CheckOnNodeAsync));
         ImageCheck check = ImageRules.GetWorstResult(checks);
         ImageCheck originalCheck = check;
-        bool isRefused = ImageRules.RefusesFiles(check, IsStartKnown(workload));
-        if (check.ValidationError is { } validationError && !isRefused && !await IsCurrentConfigurationValidAsync())
+        if (check.ValidationError is { } validationError && !await IsCurrentConfigurationValidAsync())
         {
+            ImageRules
+                .CheckFiles(workload, check, IsStartKnown(workload), areWritten: configMap is null)
+                ?.Throw(workload.FullName);
             cluster.OnWarning?.Invoke(
                 $"Cannot check whether '{image}' accepts the configuration of the servers: "
                     + $"{validationError.TrimEnd('.')}."
@@ -90,8 +92,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             return RunAsync(pod, cancellationToken);
         }
 
-        // An unknown script of the Pod can complete the files at the start. So an error of 'consul validate' counts only if the
-        // present configuration passes.
+        // An unknown script of the Pod can complete the files. If the present ones pass, it does not.
         async Task<bool> IsCurrentConfigurationValidAsync()
         {
             if (outdatedPods.Length == 0)

@@ -6,7 +6,7 @@ internal sealed record DataHistory
     public IReadOnlyList<DataOrigin> Origins { get; init; } = [];
 
     /// <summary>The backups on the volume, newest first.</summary>
-    public IReadOnlyList<ConsulBackup> Backups { get; init; } = [];
+    public IReadOnlyList<DatedBackup> Backups { get; init; } = [];
 
     /// <summary>The claims of the servers of the same Helm release under another name.</summary>
     public IReadOnlyList<ObservedClaim> FormerClaims { get; init; } = [];
@@ -17,6 +17,10 @@ internal sealed record DataHistory
     /// <summary>When the newest copy of the data began. Null if that is unknown.</summary>
     public DateTimeOffset? Start => Origins.Max(static origin => origin.Start);
 }
+
+/// <summary>A backup on the volume of a set.</summary>
+/// <param name="IsLastBeforeLoss">Whether a later backup Job has found that the servers started empty.</param>
+internal sealed record DatedBackup(string Name, DateTimeOffset Time, bool IsTested, bool IsLastBeforeLoss = false);
 
 /// <summary>Where one server's own copy of the data comes from. A restore carries it over with the data.</summary>
 internal sealed record DataOrigin(string Pod)

@@ -26,7 +26,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public IReadOnlyList<string> FormerClaims { get; init; } = [];
 
     /// <summary>The last backup from before the loss. Null if the volume has none, or if that is unclear.</summary>
-    public ConsulBackup? LastBackup { get; init; }
+    public DatedBackup? LastBackup { get; init; }
 
     /// <returns>Null if nothing shows a loss, or if the user has accepted it.</returns>
     public static DataLoss? Find(PetSetObservation set, DataHistory history)
@@ -44,7 +44,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         }
 
         // Older backups are from a set that somebody has removed.
-        ConsulBackup[] backups = [.. history.Backups.Where(backup => backup.Time >= set.Workload.Created)];
+        DatedBackup[] backups = [.. history.Backups.Where(backup => backup.Time >= set.Workload.Created)];
         DateTimeOffset? time = history.Start is { } start
             ? FindLossByAge(set, history, backups, start)
             : FindLossWithoutAge(set, history, backups);
@@ -111,9 +111,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
 
     // After an earlier loss that nobody has dealt with, only the user knows whether the later backups have the data.
-    private static ConsulBackup? FindLastBackup(ConsulBackup[] backups, ObservedWorkload workload)
+    private static DatedBackup? FindLastBackup(DatedBackup[] backups, ObservedWorkload workload)
     {
-        ConsulBackup? last = backups.FirstOrDefault(static backup => backup.IsTested) ?? backups.FirstOrDefault();
+        DatedBackup? last = backups.FirstOrDefault(static backup => backup.IsTested) ?? backups.FirstOrDefault();
         bool hasOpenLoss = backups.Any(backup =>
             backup.IsLastBeforeLoss && backup.Time < last!.Time && !(backup.Time <= workload.AcceptedLoss)
         );
@@ -123,7 +123,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     private static DateTimeOffset? FindLossByAge(
         PetSetObservation set,
         DataHistory history,
-        ConsulBackup[] backups,
+        DatedBackup[] backups,
         DateTimeOffset start
     )
     {
@@ -133,11 +133,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         return (hadOtherClaims && beganOnTheseClaims) || hasEarlierBackup ? start : null;
     }
 
-    private static DateTimeOffset? FindLossWithoutAge(
-        PetSetObservation set,
-        DataHistory history,
-        ConsulBackup[] backups
-    )
+    private static DateTimeOffset? FindLossWithoutAge(PetSetObservation set, DataHistory history, DatedBackup[] backups)
     {
         ObservedClaim[] claims = GetDataClaims(set);
         TimeSpan? spread = claims.Max(static claim => claim.Created) - FindOldestClaimTime(set);

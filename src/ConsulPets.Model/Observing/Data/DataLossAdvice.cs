@@ -41,7 +41,8 @@ internal static class DataLossAdvice
                     $"The servers started empty{when} under a new name. "
                     + $"The earlier data is probably on {Phrases.List(loss.FormerClaims)}.",
                 Remedy =
-                    "Do not delete these claims. If a Helm upgrade has changed the name, revert that value, such as 'global.name'. "
+                    "Do not delete these claims. "
+                    + "If a Helm upgrade has changed the name, revert that value, such as 'global.name'. "
                     + acceptance,
                 Fix = new Suggestion.Show($"helm history {workload.ChartRelease}"),
             };

@@ -23,7 +23,13 @@ internal static class Voters
 
         return [.. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id) && !IsStopping(peer))];
 
-        bool IsStopping(ObservedPeer peer) => FindPods(set, peer).Any(static pod => pod.Deleting || !pod.Running);
+        bool IsStopping(ObservedPeer peer)
+        {
+            ObservedPod[] pods = [.. FindPods(set, peer)];
+            bool hasLostPod =
+                pods.Length == 0 && set.Workload.CanHaveServer(peer.Name) && set.Pods.All(pod => pod.Name != peer.Name);
+            return hasLostPod || pods.Any(static pod => pod.Deleting || !pod.Running);
+        }
     }
 
     /// <summary>Returns why a voter does not count although Autopilot reports it as healthy. Otherwise null.</summary>

@@ -46,7 +46,8 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         if (isText && !HasScriptBlockArgument)
         {
             throw ErrorRecords.InvalidArgument(
-                $"'{KeyInput.Show(input!.Text!)}' from the pipeline names a key, so it cannot be used together with -Key.",
+                $"'{KeyInput.Show(input!.Text!)}' from the pipeline names a key, "
+                    + "so it cannot be used together with -Key.",
                 "Omit -Key. Specify a pet set with -PetSet, or pipe it from Get-ConsulPetSet.",
                 input.Text
             );

@@ -83,10 +83,11 @@ internal sealed class KeyInput(PSObject item)
 
         if (!HasKey)
         {
+            string[] headers = [.. row.Headers.Take(5).Select(static header => $"'{Show(header)}'")];
             throw Refuse(
-                $"The input has no column 'Key', only {Phrases.List([.. row.Headers.Take(5).Select(static header => $"'{Show(header)}'")])}.",
-                "In a CSV file, the header must be the first line. Pipe names, keys from Get-ConsulKey, or rows with that column. "
-                    + "Specify a pet set with -PetSet."
+                $"The input has no column 'Key', only {Phrases.List(headers)}.",
+                "In a CSV file, the header must be the first line. "
+                    + "Pipe names, keys from Get-ConsulKey, or rows with that column. Specify a pet set with -PetSet."
             );
         }
 
@@ -185,7 +186,8 @@ internal sealed class KeyInput(PSObject item)
         if (value.Length == 0 && row.ReadCell(nameof(ConsulKey.Size)) is not (null or "0"))
         {
             throw Refuse(
-                $"The value of the key '{Show(name)}' is empty, but its 'Size' is not 0, so binary data can be missing.",
+                $"The value of the key '{Show(name)}' is empty, but its 'Size' is not 0, "
+                    + "so binary data can be missing.",
                 "Pipe the keys directly from Get-ConsulKey. To write an empty value, remove the column 'Size'."
             );
         }

@@ -88,7 +88,8 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
         if (!isOneValue)
         {
             throw ErrorRecords.InvalidArgument(
-                $"The pipeline does not have exactly one text for the key '{KeyInput.Show(Key!)}'. Nothing was changed.",
+                $"The pipeline does not have exactly one text for the key '{KeyInput.Show(Key!)}'. "
+                    + "Nothing was changed.",
                 "Specify the value with -Value. To read a whole file, use Get-Content -Raw.",
                 Key
             );

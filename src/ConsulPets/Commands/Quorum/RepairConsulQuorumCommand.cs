@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Quorum;
 using ConsulPets.Engine.Snapshots;
@@ -44,7 +45,11 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         );
         if (decision.IsDone)
         {
-            DataLoss? loss = await new DataHistoryReader(cluster, observation.Set).FindLossAsync(StopToken);
+            var history = new DataHistoryReader(cluster, observation.Set)
+            {
+                ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
+            };
+            DataLoss? loss = await history.FindLossAsync(StopToken);
             loss?.ToRefusal(workload, $"'{workload.Name}' has a leader, but a repair cannot help.").Throw(target);
         }
 

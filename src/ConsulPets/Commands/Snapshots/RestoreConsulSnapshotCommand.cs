@@ -116,7 +116,10 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
             TakesOver = TakeOver,
         };
         string target = workload.FullName;
-        var restorer = new SnapshotRestorer(cluster, workload, request);
+        var restorer = new SnapshotRestorer(cluster, workload, request)
+        {
+            ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
+        };
         (PetSetObservation set, RestoreState? interruptedRestore) = await restorer.PlanAsync(StopToken);
         bool isResuming = false;
         if (interruptedRestore is not null)
@@ -292,6 +295,7 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
         var restorer = new SnapshotRestorer(WithProgress(cluster, $"Restoring {target}"), workload, request)
         {
             OnMissing = missingRecords.Add,
+            ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
         };
         DescribeStop = () =>
         {
