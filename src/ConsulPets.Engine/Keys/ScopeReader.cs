@@ -9,9 +9,8 @@ internal static class ScopeReader
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
     public static async Task<KeyScope?> ReadAsync(DataSource source, CancellationToken cancellationToken)
     {
-        bool usesEnvironment = ConsulAddress.IsEnvironmentFor(source.Address);
-        string? partition = usesEnvironment ? ConsulEnvironment.GetString("CONSUL_PARTITION") : null;
-        string? namespaceName = usesEnvironment ? ConsulEnvironment.GetString("CONSUL_NAMESPACE") : null;
+        string? partition = ConsulEnvironment.GetString("CONSUL_PARTITION");
+        string? namespaceName = ConsulEnvironment.GetString("CONSUL_NAMESPACE");
         IReadOnlyList<ObservedMember> members = source.Consul.Members;
         bool isEnterprise = members.Any(static member => member.IsEnterprise);
 
@@ -28,7 +27,8 @@ internal static class ScopeReader
         }
 
         // The Community edition would ignore the scope of a transaction, and change the key of that name.
-        return scope == KeyScope.Default
+        bool isForOtherServers = members.Count > 0 && !ConsulAddress.IsEnvironmentFor(source.Address);
+        return scope == KeyScope.Default || isForOtherServers
             ? null
             : throw new ConsulPetsException(
                 ErrorId.InvalidArgument,

@@ -15,7 +15,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     public Action<string>? OnMissing { get; init; }
 
     /// <inheritdoc cref="DataHistoryReader.ReadBackups"/>
-    public BackupDatesReader? ReadBackups { get; init; }
+    public Func<ObservedWorkload, CancellationToken, Task<DatedBackup[]>>? ReadBackups { get; init; }
 
     /// <summary>The snapshot of the data from before the restore. Null if an earlier run saved it.</summary>
     public ConsulSnapshot? PreviousSnapshot { get; private set; }

@@ -26,7 +26,7 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     public bool StartsPlainUploads(BackupDestination? current)
     {
         bool endsEncryption = current?.IsEncrypted is true && IsEncrypted is false;
-        return IsEncrypted is not true && (current?.Path != Path || endsEncryption);
+        return IsEncrypted is not true && ((current?.Path, current?.Secret) != (Path, Secret) || endsEncryption);
     }
 
     /// <summary>Returns the refusal of such a destination.</summary>

@@ -13,6 +13,9 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
     /// <summary>Whether the key is from a row that repeats the header of its table.</summary>
     public bool IsHeader { get; init; }
 
+    /// <summary>Whether the value is from the end of a table, where an empty cell looks like a missing one.</summary>
+    public bool CanBeCutOff { get; init; }
+
     /// <summary>Where the key was read, and its index at that time. Null if it is not a live key.</summary>
     public (DataLocation Location, long Index)? LastRead { get; init; }
 
@@ -73,6 +76,11 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
         if (Value is not null && state == KeyState.Same)
         {
             return state;
+        }
+
+        if (CanBeCutOff && currentKey is { Value.Length: > 0 })
+        {
+            return KeyState.CutOff;
         }
 
         if (Value?.Length > maxValueBytes)

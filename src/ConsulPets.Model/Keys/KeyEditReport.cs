@@ -41,12 +41,17 @@ internal sealed class KeyEditReport(string target, bool deletes)
         [KeyState.Misnamed] = (
             "misleading name",
             "applications that read a similar name would not find this new key",
-            "Correct the name. To create the key anyway, use -Force."
+            "Correct the name. To create the key anyway, write only this key with -Force."
+        ),
+        [KeyState.CutOff] = (
+            "no value",
+            "the last row ends without a value, and the key has one",
+            "To empty the value, end the last row of the CSV file with a comma and a line break."
         ),
         [KeyState.Header] = (
             "repeated header",
             "its row repeats the header of the table",
-            "Remove that row. To create the key anyway, use -Force."
+            "Remove that row. To create the key anyway, write only this key with -Force."
         ),
     };
 

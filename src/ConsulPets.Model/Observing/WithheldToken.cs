@@ -7,7 +7,7 @@ internal sealed record WithheldToken(string Explanation)
     private const string Subject = "The token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE was withheld";
 
     public static readonly WithheldToken ForAddress = new(
-        $"{Subject}, because it belongs to CONSUL_HTTP_ADDR. To send a token to this pet set, specify it with -Token."
+        $"{Subject}, because it belongs to CONSUL_HTTP_ADDR. To send a token here, specify it with -Token."
     );
 
     public static WithheldToken ForNamespace(string name) =>
@@ -44,14 +44,14 @@ internal sealed record WithheldToken(string Explanation)
     }
 
     /// <summary>Returns an error with the reason, or unchanged if it is not about the token.</summary>
-    public ConsulPetsException AddExplanation(ConsulPetsException error, ObservedWorkload set)
+    public ConsulPetsException AddExplanation(ConsulPetsException error, ObservedWorkload? set)
     {
         if (!CanCause(error.ErrorId))
         {
             return error;
         }
 
-        string tokenSecret = $"{set.Namespace}/{set.Credentials.Token?.Name}";
+        string tokenSecret = $"{set?.Namespace}/{set?.Credentials.Token?.Name}";
         if (error.ErrorId == ErrorId.KubernetesForbidden && $"{error.Target}" != tokenSecret)
         {
             return error;

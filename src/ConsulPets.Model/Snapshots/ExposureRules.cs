@@ -71,6 +71,7 @@ internal static class ExposureRules
             return null;
         }
 
+        string? peering = destination.HasPeering ? "; peering = @{ enabled = $false }" : null;
         string?[] effects =
         [
             contactsCA ? $"can replace the signing certificate of that cluster in '{snapshot.CAProvider}'" : null,
@@ -82,7 +83,7 @@ internal static class ExposureRules
                 + $"{string.Join(", and ", effects.OfType<string>())}.",
             "If that cluster is gone, and these servers replace it, run the same command with -TakeOver. "
                 + "For a copy, create the servers with "
-                + "-ServerConfig @{ connect = @{ enabled = $false }; peering = @{ enabled = $false } }"
+                + $"-ServerConfig @{{ connect = @{{ enabled = $false }}{peering} }}"
         );
     }
 

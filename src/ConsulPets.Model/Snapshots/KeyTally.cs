@@ -19,6 +19,7 @@ internal enum KeyState
     Unconfirmed,
     Misnamed,
     Header,
+    CutOff,
 }
 
 /// <summary>Counts keys or other items by state, and keeps the first names for messages.</summary>

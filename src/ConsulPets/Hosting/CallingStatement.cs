@@ -34,15 +34,6 @@ internal static class CallingStatement
         return ReadsSuccessFirst(nextStatement);
     }
 
-    /// <summary>Returns whether the pipeline of the command converts CSV to objects.</summary>
-    public static bool ReadsCsv(InvocationInfo invocation) =>
-        FindCommand(invocation)?.Parent is PipelineAst pipeline
-        && pipeline
-            .PipelineElements.OfType<CommandAst>()
-            .Any(static command =>
-                command.GetCommandName()?.ToUpperInvariant() is "IMPORT-CSV" or "IPCSV" or "CONVERTFROM-CSV"
-            );
-
     private static CommandAst? FindCommand(InvocationInfo invocation)
     {
         CallStackFrame? frame = Runspace.DefaultRunspace?.Debugger?.GetCallStack().FirstOrDefault();

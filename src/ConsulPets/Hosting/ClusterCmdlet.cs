@@ -196,7 +196,8 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     }
 
     private protected override Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) =>
-        explainError?.Invoke(error) ?? Task.FromResult(error);
+        explainError?.Invoke(error)
+        ?? Task.FromResult(Resolver.TokenWithheldFromAddress?.AddExplanation(error, null) ?? error);
 
     /// <summary>
     /// Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".

@@ -23,6 +23,9 @@ internal sealed partial class TargetResolver
     /// <summary>Whether the command never sends the token in $env:CONSUL_HTTP_TOKEN.</summary>
     public bool IgnoresTokenInEnvironment { get; set; }
 
+    /// <summary>Why the last address did not receive the token in the environment, or null.</summary>
+    public WithheldToken? TokenWithheldFromAddress { get; private set; }
+
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
     /// <param name="address">Null for a pet set.</param>
     public string? FindToken(string? address = null)
@@ -63,6 +66,8 @@ internal sealed partial class TargetResolver
         string? token = FindSpecifiedToken() ?? ExportedVariables.FindToken(address) ?? FindToken(address);
         var agent = AgentConnection.ForAddress(ConsulAddress.Parse(address, tls), token);
         agent.OmitsPassword = !ConsulAddress.IsEnvironmentFor(address);
+        bool isWithheld = token is null && agent.OmitsPassword && ConsulAddress.HasTokenInEnvironment;
+        TokenWithheldFromAddress = isWithheld ? WithheldToken.ForAddress : null;
         return new ConsulClient(agent);
     }
 

@@ -185,9 +185,11 @@ public sealed class KeyEditScenario
 
             Set-Content short.csv "Key,Value`na`nc,1"
             Show-Error { Import-Csv short.csv | Set-ConsulKey }
-            Set-Content open.csv "Key,Value`nc,1`na," -NoNewline
+            Set-Content open.csv "Key,Value`nc,1`nd," -NoNewline
             Import-Csv open.csv | Set-ConsulKey
-            "emptied: $((Get-ConsulKey a).Size)"
+            "empty: $((Get-ConsulKey d).Size)"
+            Set-Content cut.csv "Key,Value`nc,1`na" -NoNewline
+            Show-Error { Import-Csv cut.csv | Set-ConsulKey }
 
             $env:CONSUL_NAMESPACE = 'team'
             Show-Error { Remove-ConsulKey c -Confirm:$false }
@@ -198,7 +200,7 @@ public sealed class KeyEditScenario
 
         Assert.Matches("(?s)error: Cannot read the column.*keys: 0.*sizes: 5 0", output);
         Assert.Matches("(?s)(error: [^\n]*has changed since.*){2}error: [^\n]*lost the prop.*value: added", output);
-        Assert.Matches("(?s)has no cell 'Value'.*emptied: 0.*error: CONSUL_NAMESPACE.*kept: 1", output);
+        Assert.Matches("(?s)missing or null.*empty: 0.*ends without a value.*error: CONSUL_NAMESPACE.*kept: 1", output);
     }
 
     [Scenario(ClusterKind.Sandbox)]

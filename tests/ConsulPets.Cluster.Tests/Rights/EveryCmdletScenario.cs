@@ -42,6 +42,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         new("apiextensions.k8s.io", "customresourcedefinitions", "get"),
         new("apps", "deployments", "get"),
         new("batch", "cronjobs", "get"),
+        new("batch", "jobs", "get"),
         new("networking.k8s.io", "ingresses", "get"),
         new("policy", "poddisruptionbudgets", "get"),
         new("rbac.authorization.k8s.io", "clusterrolebindings", "get"),

@@ -31,6 +31,8 @@ public sealed class ForeignSecretsScenario
             "other address: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
 
             $null = Save-ConsulSnapshot prod -Path prod.snap
+            Set-ConsulKey a 2 -PetSet prod
+            "key: $(Show-Error { Restore-ConsulSnapshot prod.snap prod -Key a })"
             "copy: $(Show-Error { Restore-ConsulSnapshot prod.snap open -SkipTest }), keys: $(@(Get-ConsulKey * open).Count)"
             "own: $(Show-Error { Restore-ConsulSnapshot prod.snap prod -SkipTest })"
             "allowed: $(Show-Error { Restore-ConsulSnapshot prod.snap open -SkipTest -AllowNoAcl })"
@@ -41,7 +43,7 @@ public sealed class ForeignSecretsScenario
         Assert.Contains("unknown token: ConsulPermissionDenied", output, StringComparison.Ordinal);
         Assert.Contains("exported: []", output, StringComparison.Ordinal);
         Assert.Matches("(?s)What if:.*management\\s+token.*other address: ok", output);
-        Assert.Matches("(?s)copy: SnapshotNeedsAcls.*keys: 0.*own: ok.*allowed: ok", output);
-        Assert.Contains("here: prod.snap, saved: 2", output, StringComparison.Ordinal);
+        Assert.Matches("(?s)key: ok.*copy: SnapshotNeedsAcls.*keys: 0.*own: ok.*allowed: ok", output);
+        Assert.Contains("here: prod.snap, saved: 3", output, StringComparison.Ordinal);
     }
 }

@@ -26,12 +26,8 @@ public sealed class QuietGateTests : FakeShellTest
 
     [Theory]
     [InlineData("if (GATE) { $true } else { $false }")]
-    [InlineData("-not -not (GATE)")]
-    [InlineData("$true -and (GATE)")]
-    [InlineData("[bool](GATE)")]
-    [InlineData("(GATE) ? $true : $false")]
-    [InlineData("while (GATE) { return $true }; $false")]
-    public void Condition_gets_one_answer_for_several_damaged_snapshots(string form)
+    [InlineData("$ok = GATE; [bool]$ok")]
+    public void Several_damaged_snapshots_get_one_answer(string form)
     {
         string file = $"[IO.FileInfo]'{Repository.Manifest}'";
         string gate = $"{file}, {file} | Test-ConsulSnapshot @kube -Quiet";

@@ -150,7 +150,8 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             throw new ConsulPetsException(
                 ErrorId.ComparisonIncomplete,
                 $"Found no difference in '{workload.FullName}', but a part was not compared. {string.Join(' ', gaps)}",
-                "Fix the reported problem, then retry. For servers with ACLs, specify a token with -Token.",
+                "For an object outside the namespace, your role needs a ClusterRoleBinding. "
+                    + "For servers with ACLs, specify a token with -Token. Otherwise, fix the reported problem.",
                 workload.FullName
             );
         }

@@ -2,8 +2,6 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
 
-internal delegate Task<DatedBackup[]> BackupDatesReader(ObservedWorkload workload, CancellationToken cancellationToken);
-
 /// <summary>Reads the evidence for a <see cref="DataLoss"/>. It writes nothing, and no failure ends it.</summary>
 internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObservation set)
 {
@@ -16,7 +14,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
     public bool AsksAllServers { get; init; }
 
     /// <summary>Returns the backups, newest first. A search for survivors does not need them.</summary>
-    public BackupDatesReader? ReadBackups { get; init; }
+    public Func<ObservedWorkload, CancellationToken, Task<DatedBackup[]>>? ReadBackups { get; init; }
 
     public async Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
         DataLoss.Find(set, await ReadAsync(cancellationToken));

@@ -91,22 +91,11 @@ internal static class HarmfulChange
             return Advice.Run("To find the cause", $"Get-ConsulDiagnostic {workload.Name}");
         }
 
-        ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name);
-        if (workload.GitOpsController is not null)
-        {
-            return Advice.Run("To roll back, revert the commit. After the sync", update);
-        }
-
-        if (workload.Release is not null && IsFromTool(workload, operation))
-        {
-            string? pause = workload.IsFromChart ? " and with server.updatePartition=99" : null;
-            return Advice.Run(
-                $"To roll back, upgrade the Helm release with its previous values{pause}. After that",
-                update
-            );
-        }
-
-        return Advice.Run("To return to the previous revision", new Suggestion.Undo().ToCommand(workload.Name));
+        bool isFromSource =
+            workload.GitOpsController is not null || (workload.Release is not null && IsFromTool(workload, operation));
+        return isFromSource
+            ? RollbackRevision.AdviseRevertAtSource(workload)
+            : Advice.Run("To return to the previous revision", new Suggestion.Undo().ToCommand(workload.Name));
     }
 
     /// <summary>

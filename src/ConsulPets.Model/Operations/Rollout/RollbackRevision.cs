@@ -97,11 +97,21 @@ internal static class RollbackRevision
         new(
             ErrorId.RollbackNeedsHelm,
             FormattableString.Invariant($"Revision {number} of '{workload.Name}' had other settings of Consul. ")
-                + "They are in the ConfigMaps of the Helm chart, which a rollback does not restore.",
-            Advice.Run(
-                "Run 'helm upgrade' with the previous values and '--set server.updatePartition=99', "
-                    + $"and then 'Update-ConsulPetSet {workload.Name}'. To find the revision with these values",
-                $"helm history {workload.ChartRelease}"
-            )
+                + "They are in the ConfigMaps of the Helm chart, which only 'helm upgrade' restores.",
+            AdviseRevertAtSource(workload)
         );
+
+    /// <summary>Returns how to roll back a change from Git or from Helm.</summary>
+    public static Advice AdviseRevertAtSource(ObservedWorkload workload)
+    {
+        ShellCommand update = new Suggestion.Update(UnhealthyFirst: true).ToCommand(workload.Name);
+        if (workload.GitOpsController is not null)
+        {
+            return Advice.Run("To roll back, revert the commit. After the sync", update);
+        }
+
+        string? pause = workload.IsFromChart ? " and with server.updatePartition=99" : null;
+        string upgrade = $"To roll back, upgrade the Helm release with its previous values{pause}. After that";
+        return Advice.Run(upgrade, update);
+    }
 }

@@ -11,6 +11,7 @@ namespace ConsulPets.Commands;
 public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
 {
     private bool hasPipedValue;
+    private bool hasEarlierRow;
     private string? keyWithoutCell;
 
     // The binding by name lets a script block compute the name for each input object.
@@ -54,8 +55,8 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
             if (keyWithoutCell is not null)
             {
                 throw ErrorRecords.InvalidArgument(
-                    $"The row of the key '{KeyInput.Show(keyWithoutCell)}' has no cell 'Value'. Nothing was changed.",
-                    "Complete the row, or remove it.",
+                    $"The value of the key '{KeyInput.Show(keyWithoutCell)}' is missing or null. Nothing was changed.",
+                    "Complete the row, or remove it. An empty value is ''.",
                     keyWithoutCell
                 );
             }
@@ -68,11 +69,12 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
             }
 
             // Import-Csv returns null for an empty cell at the end of the file, and for the cells that a row lacks.
-            bool canBeLastCell = !hasValue && input.HasNullValue && CallingStatement.ReadsCsv(MyInvocation);
+            bool canBeLastCell = !hasValue && input.HasNullValue && hasEarlierRow;
+            hasEarlierRow = true;
             keyWithoutCell = canBeLastCell ? edit.Name : null;
             byte[] value = hasValue ? KeyInput.ToBytes(Value, edit.Name) : input.ReadValue(edit.Name, canBeLastCell);
             ulong? flags = Flags ?? (edit.IsHeader ? null : input.ReadFlags(edit.Name));
-            Add(edit with { Value = value, Flags = flags }, input);
+            Add(edit with { Value = value, Flags = flags, CanBeCutOff = canBeLastCell }, input);
         }
     }
 

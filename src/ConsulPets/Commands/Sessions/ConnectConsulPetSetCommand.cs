@@ -37,6 +37,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             IsViaSpecified = IsBound(nameof(Via)),
             Tls = await ReadTlsSettingsAsync(),
         };
+        string? tokenNote = cluster.Route!.FindWithheldToken(set)?.DescribeReplacement(set);
         PetSetSession session = await PetSetSessions.OpenAsync(
             cluster,
             request,
@@ -44,6 +45,11 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             (newSession, observation) => OfferAsync(cluster, newSession, observation),
             StopToken
         );
+        if (SetEnvironment && tokenNote is not null)
+        {
+            await NotifyAsync(tokenNote);
+        }
+
         await WarnAboutMissingFileAsync(nameof(CACertificate), request.Tls.CAFile);
         await WarnAboutMissingFileAsync(nameof(ClientCertificate), request.Tls.CertificateFile);
         await WriteAsync(session.ToSession());

@@ -208,6 +208,11 @@ public sealed partial class RestoreConsulSnapshotCommand
         bool shouldOverwrite = asksOnce
             ? shouldCreate
             : await AskAsync("Save the current data, then overwrite", changedItems);
+        if (shouldOverwrite)
+        {
+            CreateDefaultFolder();
+        }
+
         if (shouldCreate || shouldOverwrite)
         {
             await WriteItemsAsync(target, tallies, shouldOverwrite, async cancellationToken =>

@@ -227,6 +227,14 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
             )
             : SnapshotFile.ResolvePath(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
 
+    private void CreateDefaultFolder()
+    {
+        if (PreviousPath is null)
+        {
+            SnapshotFile.CreateFolder(SnapshotFile.UserFolder, nameof(PreviousPath));
+        }
+    }
+
     private static void RequireNewFile(string previousPath)
     {
         if (File.Exists(previousPath))
@@ -286,9 +294,9 @@ public sealed partial class RestoreConsulSnapshotCommand : ClusterCmdlet
             );
         }
 
-        if (PreviousPath is null && !isResuming)
+        if (!isResuming)
         {
-            SnapshotFile.CreateFolder(SnapshotFile.UserFolder, nameof(PreviousPath));
+            CreateDefaultFolder();
         }
 
         var missingRecords = new List<string>();

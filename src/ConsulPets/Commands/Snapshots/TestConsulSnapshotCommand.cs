@@ -59,9 +59,6 @@ public sealed class TestConsulSnapshotCommand : ClusterCmdlet
     // A script can delete a snapshot for which the answer is false, so a lost cluster must stop it instead.
     private protected override bool IsAssertion => Quiet;
 
-    // Missing input says nothing about the snapshots that were tested.
-    private protected override void OnMissingInput(AsyncCmdlet source, ErrorId errorId) { }
-
     protected override async Task ProcessAsync()
     {
         RequireNameOrPetSet();
