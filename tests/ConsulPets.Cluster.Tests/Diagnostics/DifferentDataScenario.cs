@@ -88,7 +88,7 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         ];
         Assert.All(sources.Index(), source =>
         {
-            shell.Ok($"$file = {source.Item} | Save-ConsulSnapshot -Path '{ns.Folder}/{source.Index}.snap'");
+            shell.Ok($"$global:file = {source.Item} | Save-ConsulSnapshot -Path '{ns.Folder}/{source.Index}.snap'");
             shell.One("$file | Compare-ConsulSnapshot -PetSet consul @kube | Where-Object Kind -eq Intention");
         });
     }

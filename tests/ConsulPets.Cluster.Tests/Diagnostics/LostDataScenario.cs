@@ -73,7 +73,7 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(cluster, "lost");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", parameters);
-        var data = new UserData(ns);
+        shell.Ok("Set-ConsulKey precious kept @kube");
         string good = shell.One(Backup).Text("Name");
         if (waitsForClaims)
         {
@@ -89,7 +89,7 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         Assert.Equal("DataLost", shell.Run("Repair-ConsulQuorum consul @kube").ErrorId);
         Assert.Equal("DataLost", shell.Run("$empty | Restore-ConsulSnapshot -WhatIf").ErrorId);
         shell.Ok($"{FindLoss(shell).Text("Fix")} -PreviousPath '{ns.Folder}'");
-        data.AssertOnEveryServer();
+        Assert.Equal("kept", shell.One("Get-ConsulKey precious @kube").Text("Value"));
         shell.AssertNoLoss();
     }
 

@@ -38,7 +38,11 @@ public sealed class NoLossScenario
     }
 
     private static string SetMesh(string enabled) =>
-        ShortTimers.Replace("ports =", $"connect = @{{ enabled = {enabled} }}; ports =", StringComparison.Ordinal);
+        ShortTimersWithoutLeaving.Replace(
+            "ports =",
+            $"connect = @{{ enabled = {enabled} }}; ports =",
+            StringComparison.Ordinal
+        );
 
     private static void AssertMaintenanceIsNoLoss(ClusterKind cluster, string parameters)
     {
@@ -47,6 +51,7 @@ public sealed class NoLossScenario
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
         shell.Bootstrap("consul", parameters);
+        shell.Ok("Set-ConsulKey precious kept @kube");
         shell.Ok($"$global:backup = {Backup}");
         WaitUntilFirstClaimsAreDue(ns);
 
@@ -65,6 +70,7 @@ public sealed class NoLossScenario
         void AssertNoLossAfter(string command)
         {
             shell.Ok(command);
+            Assert.Equal("kept", shell.One("Get-ConsulKey precious @kube").Text("Value"));
             shell.AssertNoLoss();
             Assert.Equal("False", shell.One(Backup).Text("IsAfterLoss"));
             shell.AssertNoLoss();

@@ -104,7 +104,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         ObservedWorkload workload = rollout.Workload;
 
         // A script confirms at once. A person takes longer, and then anything can have changed.
-        bool isFresh = Freshness.IsFresh(rollout.PreparedAt);
+        bool isFresh = Freshness.IsFresh(rollout.PreparedAt, cluster.Clock);
         JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload currentWorkload = WorkloadReader.ParseWorkload(workloadJson, workload.Kind) with
         {
@@ -204,6 +204,6 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
                 ?.Throw(workload.FullName);
         }
 
-        return new PreparedRollout(subject, checks, findings, inPlace, comparer, Freshness.Now);
+        return new PreparedRollout(subject, checks, findings, inPlace, comparer, cluster.Clock.GetTimestamp());
     }
 }
