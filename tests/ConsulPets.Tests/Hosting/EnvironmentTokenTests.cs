@@ -210,7 +210,7 @@ public sealed class EnvironmentTokenTests : FakeShellTest
             .. Server
                 .Requests.Select(static request => request.Headers.GetValueOrDefault("x-consul-token"))
                 .OfType<string>()
-                .Distinct(),
+                .Except([string.Empty]),
         ];
     }
 }
