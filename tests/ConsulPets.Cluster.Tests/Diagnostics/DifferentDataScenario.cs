@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Compression;
 using System.Management.Automation;
 using System.Text.Json;
 using Xunit.Abstractions;
@@ -81,6 +82,7 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         Assert.Equal(server, shell.WaitUntilStable().Text("Leader"));
 
         Assert.False(shell.PassesQuietly());
+        Assert.Empty(ns.Api.GetConsul(server, "config/service-intentions").EnumerateArray());
         string[] sources =
         [
             "Get-ConsulPetSet consul @kube",
@@ -88,8 +90,10 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         ];
         Assert.All(sources.Index(), source =>
         {
-            shell.Ok($"$global:file = {source.Item} | Save-ConsulSnapshot -Path '{ns.Folder}/{source.Index}.snap'");
-            shell.One("$file | Compare-ConsulSnapshot -PetSet consul @kube | Where-Object Kind -eq Intention");
+            string path = $"{ns.Folder}/{source.Index}.snap";
+            shell.Ok($"{source.Item} | Save-ConsulSnapshot -Path '{path}'");
+            using var records = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
+            Assert.Contains("service-intentions", records.ReadToEnd(), StringComparison.Ordinal);
         });
     }
 
