@@ -22,6 +22,21 @@ public class MeshHealthTests : RecordedMeshTest
         return AssertAsync(CheckResult.Warning, "its rules do not apply.*elete the entry");
     }
 
+    [Theory]
+    [InlineData("True", false)]
+    [InlineData("False", true)]
+    public async Task Peering_is_judged_only_by_its_condition(string status, bool isNamed)
+    {
+        JsonNode peering = Resources[0].DeepClone();
+        peering["kind"] = "PeeringDialer";
+        peering["status"] = JsonNode.Parse($$"""{"conditions":[{"type":"Synced","status":"{{status}}"}]}""");
+        Resources.Add(peering);
+
+        CheckVerdict verdict = await CheckAsync(minutes: 1_000_000);
+
+        Assert.Equal(isNamed, verdict.Result == CheckResult.Warning && verdict.Detail.Contains("PeeringDialer", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Resource_that_is_not_synced_yet_does_not_hide_an_unread_part()
     {

@@ -145,6 +145,20 @@ public sealed class KeyEditCommandTests : FakeShellTest
     }
 
     [Fact]
+    public void Too_many_keys_for_a_container_of_512_MiB_are_refused()
+    {
+        const string Rows = "1..1200 | ForEach-Object { [pscustomobject] @{ Key = \"k$_\"; Value = 'x' * 400KB } }";
+
+        string[] output = FreshProcess.Run(
+            $"Import-Module '{Repository.Manifest}'; "
+                + $"try {{ {Rows} | Set-ConsulKey -KubeConfig '{Server.KubeConfig}' -ErrorAction Stop }} catch {{ \"$_\" }}",
+            environment: ("DOTNET_GCHeapHardLimit", "0x18000000")
+        );
+
+        Assert.Contains("The keys need more than 192 MiB of memory. Nothing was changed.", output);
+    }
+
+    [Fact]
     public void Repeated_header_is_no_key()
     {
         ShellResult result = Shell.Run(

@@ -101,6 +101,10 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
         ShellResult refused = Shell.Run("Export-ConsulPetSet consul @kube");
         Assert.Equal("ManifestContainsSecret", refused.ErrorId);
         Assert.DoesNotContain("k0v1", refused.Errors.Single().ToString(), StringComparison.Ordinal);
+        Assert.DoesNotMatch(
+            "IncludeSecret",
+            Shell.Run("Export-ConsulPetSet consul @kube -GitOps").Errors.Single().ErrorDetails.RecommendedAction
+        );
         Assert.Contains(
             "k0v1",
             Shell.Ok("Export-ConsulPetSet consul @kube -IncludeSecret").Output.Single().ToString(),
