@@ -34,7 +34,10 @@ public class MeshHealthTests : RecordedMeshTest
 
         CheckVerdict verdict = await CheckAsync(minutes: 1_000_000);
 
-        Assert.Equal(isNamed, verdict.Result == CheckResult.Warning && verdict.Detail.Contains("PeeringDialer", StringComparison.Ordinal));
+        Assert.Equal(
+            isNamed,
+            verdict.Result == CheckResult.Warning && verdict.Detail.Contains("PeeringDialer", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
