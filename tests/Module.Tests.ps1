@@ -122,7 +122,9 @@ Describe 'On a cluster' -Skip:(-not $env:CONSULPETS_TEST_KUBECONFIG) {
     It 'exports a pet set without differences' {
         $file = Join-Path $TestDrive 'set.yaml'
         Get-ConsulPetSet $name @cluster | Export-ConsulPetSet -Path $file
-        Compare-ConsulPetSet $name $file @cluster -WarningAction Ignore | Should -BeNullOrEmpty
+        # The servers need not run, so the settings of Consul can be unknown.
+        Compare-ConsulPetSet $name $file @cluster -ErrorAction SilentlyContinue -ErrorVariable problems | Should -BeNullOrEmpty
+        @($problems.FullyQualifiedErrorId) -notmatch '^(ComparisonIncomplete,|$)' | Should -BeNullOrEmpty
         Get-Content $file -Raw | Should -Match "(?m)^  name: $name$"
     }
 

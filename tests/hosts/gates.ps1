@@ -76,7 +76,7 @@ foreach ($command in $errorIds.Keys) {
     foreach ($form in $formsThatCatch) {
         Test-Script $form.Replace('ID', '$_.FullyQualifiedErrorId').Replace('GATE', $gate) $errorIds[$command]
     }
-    if ($command -match 'Test-ConsulSnapshot|\| Test-ConsulUpgrade') {
+    if ($command -match 'Test-ConsulSnapshot') {
         Test-Script "if (-not ($command)) { 'deleted' }" 'stopped'
     }
     elseif ($command -match '-Quiet') {
