@@ -50,7 +50,12 @@ internal static class DataLossAdvice
 
         if (loss.LastBackup is not { } backup)
         {
-            return cause with { Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}" };
+            // Without a backup, claims that Kubernetes has created late look the same.
+            return cause with
+            {
+                Detail = $"The servers started empty{when}. Unless that was their first start, they lost all data.",
+                Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
+            };
         }
 
         return cause with
