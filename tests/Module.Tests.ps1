@@ -122,9 +122,9 @@ Describe 'On a cluster' -Skip:(-not $env:CONSULPETS_TEST_KUBECONFIG) {
     It 'exports a pet set without differences' {
         $file = Join-Path $TestDrive 'set.yaml'
         Get-ConsulPetSet $name @cluster | Export-ConsulPetSet -Path $file
-        # The servers need not run, so the settings of Consul can be unknown.
+        # If the servers have not started yet, the command cannot compare the settings of Consul.
         Compare-ConsulPetSet $name $file @cluster -ErrorAction SilentlyContinue -ErrorVariable problems | Should -BeNullOrEmpty
-        @($problems.FullyQualifiedErrorId) -notmatch '^(ComparisonIncomplete,|$)' | Should -BeNullOrEmpty
+        $problems | Where-Object { "$_" -notmatch 'a part was not compared\. Cannot compare the settings of Consul' } | Should -BeNullOrEmpty
         Get-Content $file -Raw | Should -Match "(?m)^  name: $name$"
     }
 

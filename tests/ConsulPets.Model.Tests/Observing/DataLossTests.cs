@@ -55,6 +55,26 @@ public sealed class DataLossTests
     }
 
     [Fact]
+    public void Loss_is_in_doubt_if_only_the_claims_show_it()
+    {
+        Cause cause = DataLoss.Find(NewClaims, Since(Yesterday))!.ToCause(NewClaims.Workload);
+
+        Assert.Contains("Unless that was their first start", cause.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Second_loss_is_certain_and_the_user_chooses_the_backup()
+    {
+        DatedBackup marked = Backup(Created.AddDays(1)) with { IsLastBeforeLoss = true };
+        DataHistory history = Since(Yesterday) with { Backups = [Backup(Created.AddDays(3)), marked] };
+
+        Cause cause = DataLoss.Find(FirstClaims, history)!.ToCause(FirstClaims.Workload);
+
+        Assert.StartsWith("The servers lost all data", cause.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("Get-ConsulBackup", cause.Fix?.ToCommandText(FirstClaims.Workload), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Backup_of_a_removed_set_shows_no_loss() =>
         Assert.Null(DataLoss.Find(FirstClaims, Since(Created) with { Backups = [Backup(Created.AddDays(-1))] }));
 

@@ -28,6 +28,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     /// <summary>The last backup from before the loss. Null if the volume has none, or if that is unclear.</summary>
     public DatedBackup? LastBackup { get; init; }
 
+    /// <summary>Whether any backup is from before the loss, which proves that the servers had data.</summary>
+    public bool HasEarlierBackup { get; init; }
+
     /// <returns>Null if nothing shows a loss, or if the user has accepted it.</returns>
     public static DataLoss? Find(PetSetObservation set, DataHistory history)
     {
@@ -53,12 +56,13 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             return null;
         }
 
-        bool isRenamed =
-            set.Workload.AcceptedLoss is null && !HasOnlyLaterClaims(set) && !backups.Any(backup => backup.Time < time);
+        DatedBackup[] earlierBackups = [.. backups.Where(backup => backup.Time < time)];
+        bool isRenamed = set.Workload.AcceptedLoss is null && !HasOnlyLaterClaims(set) && earlierBackups.Length == 0;
         return new DataLoss(time)
         {
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
-            LastBackup = FindLastBackup([.. backups.Where(backup => backup.Time < time)], set.Workload),
+            LastBackup = FindLastBackup(earlierBackups, set.Workload),
+            HasEarlierBackup = earlierBackups.Length > 0,
         };
     }
 

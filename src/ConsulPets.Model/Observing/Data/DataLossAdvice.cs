@@ -48,13 +48,24 @@ internal static class DataLossAdvice
             };
         }
 
-        if (loss.LastBackup is not { } backup)
+        if (!loss.HasEarlierBackup)
         {
-            // Without a backup, claims that Kubernetes has created late look the same.
+            // If Kubernetes has created the first claims late, the first start looks like a loss.
             return cause with
             {
                 Detail = $"The servers started empty{when}. Unless that was their first start, they lost all data.",
                 Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
+            };
+        }
+
+        if (loss.LastBackup is not { } backup)
+        {
+            return cause with
+            {
+                Remedy =
+                    "The servers also lost their data earlier, so the newest backups can be empty. "
+                    + $"Choose a backup that has the data, and restore it. {acceptance}",
+                Fix = new Suggestion.Show($"Get-ConsulBackup {workload.Name}"),
             };
         }
 
