@@ -14,12 +14,30 @@ public sealed class NoLossScenario
         AssertMaintenanceIsNoLoss(cluster, WithoutMesh);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Slow_first_start_is_no_loss(ClusterKind cluster)
+    public void Slow_first_start_is_no_loss(ClusterKind cluster) => AssertLateStartIsNoLoss(cluster, "pods");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Late_first_claims_are_no_loss(ClusterKind cluster) =>
+        AssertLateStartIsNoLoss(cluster, "persistentvolumeclaims");
+
+    /// <summary>Waits until a new claim can no longer be one of the first claims of the set.</summary>
+    internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul")
+    {
+        DateTimeOffset created = ns.Api.Get("statefulsets", set).At("metadata.creationTimestamp").GetDateTimeOffset();
+        Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
+    }
+
+    private static void AssertLateStartIsNoLoss(ClusterKind cluster, string limitedResource)
     {
         using var ns = new TestNamespace(cluster, "slowfirst");
         using Shell shell = ns.OperatorShell();
         var manifest = new Diagnostics.PlainSet();
-        ns.Api.Create("apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: none }\nspec: { hard: { pods: '0' } }");
+        string limit = $"{{ hard: {{ {limitedResource}: '0' }} }}";
+        ns.Api.Create($"apiVersion: v1\nkind: ResourceQuota\nmetadata: {{ name: none }}\nspec: {limit}");
+        Wait.Until(
+            () => ns.Api.Get("resourcequotas", "none").At("status").TryGetProperty("hard", out _),
+            "the quota is not in effect"
+        );
         ns.Api.Create(manifest.ServiceManifest);
         ns.Api.Create(manifest.StatefulSet(ns.Cluster.ConsulImage));
         WaitUntilFirstClaimsAreDue(ns);
@@ -28,13 +46,6 @@ public sealed class NoLossScenario
         shell.WaitUntilStable();
 
         shell.AssertNoLoss();
-    }
-
-    /// <summary>Waits until a new claim can no longer be one of the first claims of the set.</summary>
-    internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul")
-    {
-        DateTimeOffset created = ns.Api.Get("statefulsets", set).At("metadata.creationTimestamp").GetDateTimeOffset();
-        Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
     }
 
     private static string SetMesh(string enabled) =>

@@ -54,12 +54,16 @@ public sealed class DataLossTests
         Assert.Equal(isSuggested, DataLoss.Find(set, history)!.LastBackup is not null);
     }
 
-    [Fact]
-    public void Loss_is_in_doubt_if_only_the_claims_show_it()
+    [Theory]
+    [InlineData(1, true, false)]
+    [InlineData(1, false, true)]
+    [InlineData(25, true, true)]
+    public void Claims_from_the_first_day_are_a_loss_only_after_earlier_Pods(int hours, bool lacksPods, bool isLoss)
     {
-        Cause cause = DataLoss.Find(NewClaims, Since(Yesterday))!.ToCause(NewClaims.Workload);
+        DateTimeOffset time = Created.AddHours(hours);
+        DataHistory history = Since(time) with { LacksEarlierPods = lacksPods };
 
-        Assert.Contains("Unless that was their first start", cause.Detail, StringComparison.Ordinal);
+        Assert.Equal(isLoss, DataLoss.Find(WithClaimsFrom(time, time, time), history) is not null);
     }
 
     [Fact]

@@ -32,12 +32,14 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             cancellationToken
         );
         Task<ObservedClaim[]?> formerClaims = cluster.ReadOptionalAsync(ReadFormerClaimsAsync, cancellationToken);
-        await Task.WhenAll(origins, backups, formerClaims);
+        Task<bool> lacksEarlierPods = cluster.ReadOptionalAsync(LacksEarlierPodsAsync, cancellationToken);
+        await Task.WhenAll(origins, backups, formerClaims, lacksEarlierPods);
         var history = new DataHistory
         {
             Origins = await origins,
             Backups = await backups ?? [],
             FormerClaims = await formerClaims ?? [],
+            LacksEarlierPods = await lacksEarlierPods,
         };
         if (history.Start is null && DataLoss.HasOnlyLaterClaims(set))
         {
@@ -113,6 +115,25 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
                 .Where(claim => set.Claims.All(ownClaim => ownClaim.Created > claim.Created))
                 .OrderBy(static claim => claim.Name, PodNameComparer.Instance),
         ];
+    }
+
+    private async Task<bool> LacksEarlierPodsAsync(CancellationToken cancellationToken)
+    {
+        if (DataLoss.FindLateStart(set) is not { } start || set.Pods is not [var pod, ..])
+        {
+            return false;
+        }
+
+        IReadOnlyList<JsonElement> events = await cluster.Api.ListAsync(
+            KubernetesResource.Events,
+            workload.Namespace,
+            null,
+            $"involvedObject.kind=Pod,involvedObject.name={pod.Name},involvedObject.uid!={pod.Uid}",
+            cancellationToken
+        );
+        return !events
+            .Select(static item => item.Time("metadata", "creationTimestamp"))
+            .Any(time => time >= workload.Created && time <= start);
     }
 
     private async Task<bool> IsFirstTermAsync(CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ internal sealed record DataHistory
     /// <summary>Whether the servers have had only one leader. Only read if nothing else can date the data.</summary>
     public bool IsFirstTerm { get; init; }
 
+    /// <summary>Whether Events were read, and show no server before the current claims.</summary>
+    public bool LacksEarlierPods { get; init; }
+
     /// <summary>When the newest copy of the data began. Null if that is unknown.</summary>
     public DateTimeOffset? Start => Origins.Max(static origin => origin.Start);
 }

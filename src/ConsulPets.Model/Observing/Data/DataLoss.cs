@@ -13,6 +13,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     // Kubernetes creates the first claims with their StatefulSet, even if it cannot start or provision anything yet.
     private static readonly TimeSpan MaxFirstClaimDelay = TimeSpan.FromSeconds(30);
 
+    // A quota can reject the first claims until a person raises it, and a StatefulSet can begin without replicas.
+    private static readonly TimeSpan MaxSetupTime = TimeSpan.FromDays(1);
+
     // The clocks of nodes and of the API server differ by less, and no server gets a copy of the data this fast.
     private static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
 
@@ -57,7 +60,8 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         }
 
         DatedBackup[] earlierBackups = [.. backups.Where(backup => backup.Time < time)];
-        bool isRenamed = set.Workload.AcceptedLoss is null && !HasOnlyLaterClaims(set) && earlierBackups.Length == 0;
+        bool isRenamed =
+            set.Workload.AcceptedLoss is null && !HadEarlierClaims(set, history) && earlierBackups.Length == 0;
         return new DataLoss(time)
         {
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
@@ -107,12 +111,26 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public static bool KeepsData(PetSetObservation set) =>
         set.Workload.Kind == PetSetKind.StatefulSet && set.Pods.All(static pod => pod.KeepsData);
 
-    /// <summary>Returns whether none of the first claims of the StatefulSet is left.</summary>
+    /// <summary>Returns whether the StatefulSet has no claim from the time of its creation.</summary>
     public static bool HasOnlyLaterClaims(PetSetObservation set) =>
         FindOldestClaimTime(set) - set.Workload.Created > MaxFirstClaimDelay;
 
+    /// <summary>
+    /// Returns the time before which an Event about another Pod shows that the current claims are not the first ones.
+    /// Null if their age alone decides that.
+    /// </summary>
+    public static DateTimeOffset? FindLateStart(PetSetObservation set)
+    {
+        DateTimeOffset? claimTime = FindOldestClaimTime(set);
+        bool isDuringSetup = claimTime - set.Workload.Created < MaxSetupTime;
+        return HasOnlyLaterClaims(set) && isDuringSetup ? claimTime + MaxFirstClaimDelay : null;
+    }
+
     /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
+
+    private static bool HadEarlierClaims(PetSetObservation set, DataHistory history) =>
+        HasOnlyLaterClaims(set) && !(FindLateStart(set) is not null && history.LacksEarlierPods);
 
     // After an earlier loss that nobody has dealt with, only the user knows whether the later backups have the data.
     private static DatedBackup? FindLastBackup(DatedBackup[] backups, ObservedWorkload workload)
@@ -132,7 +150,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     )
     {
         bool beganOnTheseClaims = start >= FindOldestClaimTime(set) - SameMoment;
-        bool hadOtherClaims = HasOnlyLaterClaims(set) || history.FormerClaims.Count > 0;
+        bool hadOtherClaims = HadEarlierClaims(set, history) || history.FormerClaims.Count > 0;
         bool hasEarlierBackup = backups.Any(backup => backup.Time < start);
         return (hadOtherClaims && beganOnTheseClaims) || hasEarlierBackup ? start : null;
     }
@@ -146,7 +164,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
         // Servers that get new volumes one at a time elect another leader.
         bool beganOnTheseClaims = history.IsFirstTerm || wereEmptyTogether;
-        bool hasLostClaims = (HasOnlyLaterClaims(set) && beganOnTheseClaims) || history.FormerClaims.Count > 0;
+        bool hasLostClaims = (HadEarlierClaims(set, history) && beganOnTheseClaims) || history.FormerClaims.Count > 0;
         bool isAlone = !MergedClusters.HasExternalServers(set.Pods, set.Consul?.Members ?? []);
         DateTimeOffset? byClaims = hasLostClaims && isAlone ? FindOldestClaimTime(set) : null;
         DateTimeOffset? byBackups = backups

@@ -50,12 +50,7 @@ internal static class DataLossAdvice
 
         if (!loss.HasEarlierBackup)
         {
-            // If Kubernetes has created the first claims late, the first start looks like a loss.
-            return cause with
-            {
-                Detail = $"The servers started empty{when}. Unless that was their first start, they lost all data.",
-                Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
-            };
+            return cause with { Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}" };
         }
 
         if (loss.LastBackup is not { } backup)
