@@ -51,9 +51,30 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
             throw new ConsulPetsException(
                 ErrorId.SecretIsManaged,
                 $"Cannot change the {kind} '{path}', because it belongs to {tool.Name}, and {tool.Effect}.",
-                "Rotate the key or certificate with that tool, or in the configuration that the tool applies.",
+                "Rotate the key, token, or certificate with that tool, or in the configuration that the tool applies.",
                 path
             );
+        }
+    }
+
+    public static ConsulPetsException CreateChangedError(string path) =>
+        new(
+            ErrorId.PetSetChanged,
+            $"Another client has changed the Secret '{path}' while the command ran.",
+            "Run the command again. It continues where it stopped.",
+            path
+        );
+
+    /// <summary>Like <see cref="TryChangeAsync"/>, for a caller that does not read the Secret again.</summary>
+    public async Task ChangeAsync(
+        string resourceVersion,
+        IReadOnlyDictionary<string, string?> data,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!await TryChangeAsync(resourceVersion, data, cancellationToken))
+        {
+            throw CreateChangedError(Path);
         }
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ConsulPets.Engine.Consul;
 
-/// <content>Keeps a token that can be for any cluster from servers that have no ACLs.</content>
+/// <content>Chooses the token. One that can be for any cluster is kept from servers that have no ACLs.</content>
 internal sealed partial class AgentConnection
 {
     // Only a restart turns ACLs on or off. Consul logs each question as an error.
@@ -10,6 +10,13 @@ internal sealed partial class AgentConnection
 
     /// <summary>The agent's Pod, if the agent gets the token only if it has ACLs.</summary>
     public ObservedPod? PodThatNeedsAcls { get; set; }
+
+    /// <summary>Returns a connection to the same agent that sends another token.</summary>
+    public AgentConnection WithToken(string otherToken) =>
+        new(name, route, getClient, otherToken) { OnRequest = OnRequest, OmitsPassword = OmitsPassword };
+
+    /// <summary>Returns a connection with another token, unless this one reads its token from the set's Secret.</summary>
+    public AgentConnection ReplaceSpecifiedToken(string newToken) => token is null ? this : WithToken(newToken);
 
     private async Task<string?> GetTokenAsync(CancellationToken cancellationToken)
     {

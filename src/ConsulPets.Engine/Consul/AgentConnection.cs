@@ -395,7 +395,7 @@ internal sealed partial class AgentConnection(
             return await client.SendAsync(request, deadline.Token);
         };
 
-    private static bool IsTokenUnknown(string response) =>
+    public static bool IsTokenUnknown(string response) =>
         response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsConnectionFailure(Exception exception) =>

@@ -2,14 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Consul;
 
-/// <summary>An ACL token. The list has its secret too, which is never parsed.</summary>
-internal sealed record TokenEntry(string AccessorID, string? Description, bool Local, DateTimeOffset CreateTime);
-
 /// <content>The entries that Pods leave behind. Lists can be long.</content>
 internal sealed partial class ConsulClient
 {
-    private const string AnonymousAccessor = "00000000-0000-0000-0000-000000000002";
-
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
 
     public async Task<(JsonElement Nodes, bool IsFiltered)> ReadVirtualNodesAsync(
@@ -60,14 +55,14 @@ internal sealed partial class ConsulClient
         JsonElement token = ParseOwnToken(response);
         bool isManagementToken =
             token.Items("Policies").Any()
-            && token.Items("Policies").All(static policy => policy.Text("ID") == ManagementPolicy)
+            && token.Items("Policies").All(static policy => policy.Text("ID") == AclPolicy.ManagementID)
             && !token.Items("Roles").Any();
         if (isManagementToken)
         {
             return true;
         }
 
-        bool isAnonymous = token.TextOrNull("AccessorID") is null or AnonymousAccessor;
+        bool isAnonymous = token.TextOrNull("AccessorID") is null or AclToken.AnonymousAccessor;
         return !isAnonymous && members.Where(static member => member.IsServer).All(MarksFilteredLists);
 
         static bool MarksFilteredLists(ObservedMember server) =>
@@ -82,7 +77,7 @@ internal sealed partial class ConsulClient
     public async Task<string?> FindTokenSecretAsync(CancellationToken cancellationToken)
     {
         JsonElement token = await GetAsync("v1/acl/token/self", "none", cancellationToken);
-        return token.Text("AccessorID") == AnonymousAccessor ? null : token.TextOrNull("SecretID");
+        return token.Text("AccessorID") == AclToken.AnonymousAccessor ? null : token.TextOrNull("SecretID");
     }
 
     /// <summary>Returns the auth methods of the type kubernetes. Without ACLs, there are none.</summary>
@@ -103,71 +98,6 @@ internal sealed partial class ConsulClient
         }
 
         return methods;
-    }
-
-    /// <returns>The tokens of an auth method, and the time on the server.</returns>
-    public async Task<(IReadOnlyList<TokenEntry> Tokens, DateTimeOffset Now)> ReadTokensAsync(
-        string method,
-        bool stale,
-        CancellationToken cancellationToken
-    )
-    {
-        // This list has no pages. As a stream, it needs little memory, and no buffer holds all secrets.
-        using var request = new HttpRequestMessage(
-            HttpMethod.Get,
-            WithStale($"v1/acl/tokens?authmethod={Uri.EscapeDataString(method)}", stale)
-        );
-        using HttpResponseMessage response = await agent.SendAsync(
-            request,
-            HttpCompletionOption.ResponseHeadersRead,
-            ListTimeout,
-            cancellationToken
-        );
-        using var deadline = new Deadline(ListTimeout, cancellationToken);
-        try
-        {
-            if (!response.IsSuccessStatusCode)
-            {
-                ConsulResponse failure = await ReadResponseAsync(response, deadline.Token);
-                EnsureSuccess(failure, "acl:read");
-            }
-
-            using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
-            var tokens = new List<TokenEntry>();
-            long byteCount = await JsonList.ReadAsync(
-                body,
-                json => tokens.Add(JsonSerializer.Deserialize<TokenEntry>(json.Span)!),
-                deadline.Token
-            );
-            Interlocked.Add(ref receivedBytes, byteCount);
-            return (tokens, response.Headers.Date ?? DateTimeOffset.UtcNow);
-        }
-        catch (Exception exception)
-            when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
-        {
-            throw new ConsulPetsException(
-                ErrorId.ConsulRequestFailed,
-                $"Consul on '{Name}' did not return a complete list of tokens.",
-                "Retry.",
-                Name,
-                exception
-            );
-        }
-    }
-
-    /// <summary>Deletes a token, if it exists.</summary>
-    public async Task DeleteTokenAsync(string accessor, CancellationToken cancellationToken)
-    {
-        ConsulResponse response = await agent.SendAsync(
-            HttpMethod.Delete,
-            $"v1/acl/token/{Uri.EscapeDataString(accessor)}",
-            null,
-            cancellationToken
-        );
-        if (!GetText(response).Contains("Cannot find token", StringComparison.OrdinalIgnoreCase))
-        {
-            EnsureSuccess(response, "acl:write");
-        }
     }
 
     /// <summary>Runs operations of the catalog with check-and-set, in one transaction.</summary>

@@ -6,41 +6,6 @@ namespace ConsulPets.Engine.Consul;
 /// <content>Requests for a set that turns on security features.</content>
 internal sealed partial class ConsulClient
 {
-    private const string ManagementPolicy = "00000000-0000-0000-0000-000000000001";
-
-    /// <summary>Returns the accessor ID of the token in use, which is not secret.</summary>
-    public async Task<string> ReadCurrentAccessorAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/acl/token/self", "none", cancellationToken)).Text("AccessorID");
-
-    /// <summary>
-    /// Returns the accessor ID of another token. Empty if Consul does not know it, and null if the response does not
-    /// say.
-    /// </summary>
-    public async Task<string?> FindAccessorAsync(string token, CancellationToken cancellationToken)
-    {
-        using HttpRequestMessage request = AgentConnection.CreateRequest(HttpMethod.Get, "v1/acl/token/self", token);
-        using HttpResponseMessage response = await agent.SendAsync(
-            request,
-            HttpCompletionOption.ResponseContentRead,
-            TimeSpan.FromSeconds(5),
-            cancellationToken
-        );
-        ConsulResponse content = await ReadResponseAsync(response, cancellationToken);
-        return content.Status switch
-        {
-            200 => ParseJson(content).Text("AccessorID"),
-            403 => string.Empty,
-            _ => null,
-        };
-    }
-
-    /// <summary>Returns the accessor IDs of the tokens that have the policy with all permissions.</summary>
-    public async Task<IEnumerable<string>> ReadManagementAccessorsAsync(CancellationToken cancellationToken)
-    {
-        JsonElement tokens = await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken);
-        return tokens.Items().Select(static token => token.Text("AccessorID"));
-    }
-
     /// <summary>
     /// Uses up the request that gives anybody a management token. Consul 1.8 still allows it if the first leader with
     /// ACLs saw a server without them.

@@ -329,6 +329,16 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         // Older versions deny a request for the keyring with status 500.
         if (response.Status == 403 || text.EndsWith("keyring denied by ACLs", StringComparison.Ordinal))
         {
+            if (AgentConnection.IsTokenUnknown(text))
+            {
+                throw new ConsulPetsException(
+                    ErrorId.ConsulPermissionDenied,
+                    $"Consul on '{Name}' does not know the token. It was deleted, has expired, or is for another cluster.",
+                    "Use -Token to specify a valid ACL token, or create one with New-ConsulToken.",
+                    Name
+                );
+            }
+
             // Newer versions report a sentence: "Permission denied: anonymous token lacks permission 'operator:read'.
             // The anonymous token is used ..."
             string reason = text.Split("Permission denied: ")[^1].Split(". ")[0];

@@ -5,6 +5,9 @@ internal interface IAgentRoute
 {
     AgentConnection Connect(ObservedWorkload workload, ObservedPod pod);
 
+    /// <summary>Makes later connections use the new management token, which is in the set's Secret by now.</summary>
+    void ReplaceToken(string newToken);
+
     /// <summary>
     /// Returns what is wrong with the set's own token. Null if the command does not use it, or if it is valid.
     /// </summary>

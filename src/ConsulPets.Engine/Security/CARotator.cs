@@ -18,6 +18,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     private readonly CAStore store = new(cluster.Api, workload);
     private readonly CertificateReader reader = new(cluster.Api, workload);
     private readonly ServerReloader reloader = new(cluster);
+    private readonly ApplicationCAs applications = new(cluster, workload);
     private readonly Dictionary<string, (string Pem, DateTimeOffset Since)> caFilesByPod = new(StringComparer.Ordinal);
     private readonly Dictionary<CARotation, IReadOnlyList<AgentTrust>> agentsByStage = [];
     private CertificateRotator? certificateRotator;
@@ -177,6 +178,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         {
             IsExpired = previousCA.NotAfter < Cluster.Clock.GetUtcNow(),
             IsUserSupplied = ca is not null,
+            Applications = await applications.ReadAsync(set, storedCAs.ForClients, cancellationToken),
         };
         if (rotation is not { NewCAIsIssuer: true })
         {
@@ -335,6 +337,14 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             case CARotationStep.Trust:
                 isWritten = await store.TrustNextAsync(storedCAs, cancellationToken);
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
+            case CARotationStep.Share:
+                isWritten = await applications.TryWriteAsync(
+                    state.Observation.Set,
+                    decision.Target!,
+                    storedCAs.ForClients,
+                    cancellationToken
+                );
+                return StepResult.FromWrite(isWritten);
             case CARotationStep.Promote:
                 isWritten = await store.PromoteAsync(storedCAs, cancellationToken);
                 return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);

@@ -20,7 +20,11 @@ internal sealed record StoredCAs(
     string? Previous,
     string Version,
     IReadOnlyList<TrustedCAs> Copies
-);
+)
+{
+    /// <summary>The certificates that clients must trust now.</summary>
+    public string ForClients => string.Concat(Copies[0].Certificates);
+}
 
 /// <summary>
 /// Reads and changes the CA of a set. New-ConsulPetSet stores its certificate beside the key. HashiCorp's Helm chart

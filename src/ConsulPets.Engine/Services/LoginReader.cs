@@ -90,7 +90,7 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
         return
         [
             .. list.Items()
-                .Select(token => CatalogEntries.ParseLoginToken(token.Deserialize<TokenEntry>()!, reads.Set.ObservedAt))
+                .Select(token => CatalogEntries.ParseLoginToken(token.Deserialize<AclToken>()!, reads.Set.ObservedAt))
                 .OfType<LoginToken>(),
         ];
     }

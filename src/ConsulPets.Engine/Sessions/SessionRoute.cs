@@ -24,6 +24,8 @@ internal sealed class SessionRoute(
         PetSetCredentials
     > credentials = new();
 
+    private string? replacementToken;
+
     /// <summary>Returns whether a namespace must not receive the default token.</summary>
     public Func<string, bool> IsUntrustedNamespace { get; init; } = static _ => false;
 
@@ -45,7 +47,19 @@ internal sealed class SessionRoute(
         return IsUntrustedNamespace(workload.Namespace) ? WithheldToken.ForNamespace(workload.Namespace) : null;
     }
 
+    public void ReplaceToken(string newToken)
+    {
+        replacementToken = newToken;
+        credentials.Clear();
+    }
+
     public AgentConnection Connect(ObservedWorkload workload, ObservedPod pod)
+    {
+        AgentConnection agent = CreateConnection(workload, pod);
+        return replacementToken is null ? agent : agent.ReplaceSpecifiedToken(replacementToken);
+    }
+
+    private AgentConnection CreateConnection(ObservedWorkload workload, ObservedPod pod)
     {
         if (session is not null && !session.IsConnectedTo(api.Connection, workload.Namespace, workload.Name))
         {

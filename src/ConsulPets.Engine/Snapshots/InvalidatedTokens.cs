@@ -31,7 +31,7 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
         }
 
         recreatedAccessor = await cluster.ReadOptionalAsync(FindRecreatedAccessorAsync, cancellationToken);
-        IEnumerable<TokenEntry>? tokens = await new LargeReader(cluster, set).ReadOptionalAsync(
+        IEnumerable<AclToken>? tokens = await new LargeReader(cluster, set).ReadOptionalAsync(
             "tokens",
             static sizes => sizes.UncountedList,
             static async (agent, deadline) => (await agent.ReadTokensAsync(string.Empty, stale: true, deadline)).Tokens,
@@ -49,7 +49,7 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
         }
 
         // Before the prompt, only the time of a backup is known.
-        IEnumerable<TokenEntry> olderTokens = tokens.Where(token =>
+        IEnumerable<AclToken> olderTokens = tokens.Where(token =>
             request.Snapshot.Time is not { } time || token.CreateTime <= time
         );
         string? note = Describe(tokens, olderTokens, isRestored: false);
@@ -109,7 +109,7 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
         return secret is null ? null : await cluster.Agent(set).FindAccessorAsync(secret, cancellationToken);
     }
 
-    private string? Describe(IEnumerable<TokenEntry> tokens, IEnumerable<TokenEntry>? savedTokens, bool isRestored) =>
+    private string? Describe(IEnumerable<AclToken> tokens, IEnumerable<AclToken>? savedTokens, bool isRestored) =>
         savedTokens is null
             ? null
             : RestoreRules.DescribeInvalidatedTokens(
@@ -118,9 +118,9 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
                 isRestored
             );
 
-    private Task<List<TokenEntry>?> ReadFileAsync(string path, CancellationToken cancellationToken)
+    private Task<List<AclToken>?> ReadFileAsync(string path, CancellationToken cancellationToken)
     {
-        var tokens = new List<TokenEntry>();
+        var tokens = new List<AclToken>();
         return cluster.TryAsync($"cannot read the tokens in {path}", async () =>
         {
             using FileStream file = SnapshotFile.Open(path);
@@ -137,7 +137,7 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
             }
 
             RecordFields record = RecordFields.Read(type, reader, withFingerprint: true);
-            tokens.Add(new TokenEntry(record["AccessorID"], record["Description"], Local: false, CreateTime: default));
+            tokens.Add(new AclToken(record["AccessorID"], record["Description"], Local: false, CreateTime: default));
         }
     }
 }

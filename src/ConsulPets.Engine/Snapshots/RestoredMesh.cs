@@ -155,7 +155,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                 case SnapshotRecordType.Token:
                     JsonElement tokenRecord = ReadFields(reader, "AccessorID", "SecretID", "Description");
                     HasToken |= tokenRecord.Text("SecretID") == token;
-                    var entry = new TokenEntry(
+                    var entry = new AclToken(
                         tokenRecord.Text("AccessorID"),
                         tokenRecord.Text("Description"),
                         Local: true,

@@ -138,10 +138,10 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<IEnumerable<LoginToken>> ReadLoginTokensAsync(string method, CancellationToken cancellationToken)
     {
         cluster.OnWaiting?.Invoke($"reading the tokens of the auth method '{method}'");
-        (IReadOnlyList<TokenEntry> entries, DateTimeOffset now) = await reader.ReadAsync(
+        (IReadOnlyList<AclToken> entries, DateTimeOffset now) = await reader.ReadAsync(
             server,
             static sizes => sizes.UncountedList,
-            consul => consul.ReadTokensAsync(method, stale, cancellationToken),
+            consul => consul.ReadTokensAsync($"authmethod={Uri.EscapeDataString(method)}", stale, cancellationToken),
             cancellationToken
         );
         return entries.Select(entry => ParseLoginToken(entry, now)).OfType<LoginToken>();
@@ -167,7 +167,7 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     }
 
     /// <summary>Returns null unless the token names a Pod, an API gateway, or a component.</summary>
-    public static LoginToken? ParseLoginToken(TokenEntry entry, DateTimeOffset now)
+    public static LoginToken? ParseLoginToken(AclToken entry, DateTimeOffset now)
     {
         try
         {

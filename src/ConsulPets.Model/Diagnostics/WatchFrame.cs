@@ -92,7 +92,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> RecentStates,
         state switch
         {
             { Leader: { } leader } => leader,
-            { Status: PetSetStatus.Unreachable or PetSetStatus.Unknown } => "unknown",
+            { Status: PetSetStatus.Unreachable or PetSetStatus.NoAccess or PetSetStatus.Unknown } => "unknown",
             _ => "none",
         };
 

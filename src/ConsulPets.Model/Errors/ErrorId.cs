@@ -6,6 +6,9 @@ namespace ConsulPets;
 /// <summary>Every error that ConsulPets reports. The name is the ID that a script can rely on.</summary>
 public enum ErrorId
 {
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    AclsNotEnabled,
+
     [ErrorKind(ErrorKind.InvalidArgument)]
     AddressInvalid,
 
@@ -576,11 +579,26 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ObjectNotFound)]
     TokenFileUnreadable,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    TokenInUse,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    TokenIsShared,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    TokenNotFound,
+
+    [ErrorKind(ErrorKind.ResourceExists)]
+    TokenNotManaged,
+
     [ErrorKind(ErrorKind.PermissionDenied)]
     TokenNotRestored,
 
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     TokenNotYetValid,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    TokenRevived,
 
     [ErrorKind(ErrorKind.PermissionDenied)]
     TokenSecretNotFound,

@@ -72,7 +72,8 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
                 return [];
             }
 
-            string noLeader = State.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none";
+            bool isUnread = State.Status is PetSetStatus.Unreachable or PetSetStatus.NoAccess or PetSetStatus.Unknown;
+            string noLeader = isUnread ? "unknown" : "none";
             string voters = State is { HealthyVoters: { } healthyCount, Voters: { } voterCount }
                 ? Invariant($"{healthyCount} of {voterCount}")
                 : "unknown";

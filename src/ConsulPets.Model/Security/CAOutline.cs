@@ -29,6 +29,21 @@ internal static class CAOutline
             );
         }
 
+        string[] secrets =
+        [
+            .. observation.Applications.Where(static copy => copy.CanWrite).Select(static copy => copy.Secret),
+        ];
+        if (secrets.Length > 0)
+        {
+            steps.Add(
+                new ConsulPetStep(
+                    "renew the CA certificates in",
+                    Phrases.NameObjects("Secret", secrets),
+                    "for applications"
+                )
+            );
+        }
+
         if (!trustOnly)
         {
             string issuer = workload.Credentials.IsIssuedByChart

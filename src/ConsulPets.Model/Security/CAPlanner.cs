@@ -12,6 +12,9 @@ internal enum CARotationStep
     /// <summary>Adds the new CA to the certificates that servers or clients trust.</summary>
     Trust,
 
+    /// <summary>Copies the certificates that clients trust into the Secret of an application.</summary>
+    Share,
+
     /// <summary>Makes a server reload its files.</summary>
     Reload,
 
@@ -84,6 +87,9 @@ internal sealed record CAObservation(
 
     /// <summary>The client agents whose Pods were read.</summary>
     public IReadOnlyList<AgentTrust> Agents { get; init; } = [];
+
+    /// <summary>The copies in the Secrets of New-ConsulToken.</summary>
+    public IReadOnlyList<ApplicationCA> Applications { get; init; } = [];
 
     /// <summary>
     /// The Pods of consul-k8s, with the new CA as the one that they need. Null after that CA has begun to issue
@@ -167,6 +173,14 @@ internal static class CAPlanner
         if (!rotation.IsNextTrusted)
         {
             return CARotationStep.Trust;
+        }
+
+        if (
+            observation.Applications.FirstOrDefault(static copy => copy is { CanWrite: true, IsCurrent: false }) is
+            { } copy
+        )
+        {
+            return new(CARotationStep.Share, copy.Secret);
         }
 
         if (!rotation.NewCAIsIssuer)
@@ -275,7 +289,11 @@ internal static class CAPlanner
             return refusal;
         }
 
-        string[] clients = [.. GetClientNames(observation)];
+        IEnumerable<string> applications =
+            from copy in observation.Applications
+            where !observation.IsExpired && (copy.IsUsed || !copy.CanWrite)
+            select $"the users of {copy.Secret}";
+        string[] clients = [.. applications, .. GetClientNames(observation)];
         if (clients.Length == 0)
         {
             return null;

@@ -5,25 +5,17 @@ namespace ConsulPets.Sessions;
 /// <summary>What a user needs for Consul's web UI.</summary>
 internal static class UIRules
 {
-    /// <summary>Returns how to get a token. Null if the set has no ACLs.</summary>
-    public static Advice? FindLoginAdvice(PetSetObservation set)
-    {
-        if (set.Consul is not { HasAcls: true })
-        {
-            return null;
-        }
+    /// <summary>The name of the token for the login.</summary>
+    public const string LoginToken = "show-consul-ui";
 
-        if (set.Workload.Credentials.Token is not { } secret)
-        {
-            return "To log in, you need an ACL token. Ask the administrator of Consul for one.";
-        }
+    public static readonly TimeSpan LoginLifetime = TimeSpan.FromHours(8);
 
-        string template = $"{{{{index .data `{secret.Key}` | base64decode}}}}";
-        return Advice.Run(
-                "To log in, you need an ACL token. To copy the management token",
-                $"kubectl get secret {secret.Name} --output go-template --template {template}"
-            ) + new Advice(" | Set-Clipboard");
-    }
+    /// <summary>Returns how to get the token for the login without a clipboard.</summary>
+    public static Advice SuggestLoginToken(ObservedWorkload workload) =>
+        Advice.Run(
+            "To log in, you need an ACL token. To print one that only reads",
+            $"New-ConsulToken {LoginToken} {workload.Name} -For Reader -ExpiresIn 8h"
+        ) + new Advice(" | ForEach-Object Token | ConvertFrom-SecureString -AsPlainText");
 
     public static ConsulPetsException CreateDisabledError(PetSetObservation set) =>
         new(

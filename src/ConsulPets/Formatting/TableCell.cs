@@ -9,6 +9,9 @@ namespace ConsulPets.Formatting;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TableCell
 {
+    /// <summary>The field of an ACL token that no view shows.</summary>
+    internal const string TokenSecret = "SecretID";
+
     private const int MaxLength = 8000;
     private const string Red = "\u001b[31;1m";
     private const string Yellow = "\u001b[33;1m";
@@ -41,7 +44,7 @@ public static class TableCell
         string? color = state switch
         {
             "False" or "Failed" or "NoLeader" or "Unreachable" or "Critical" => Red,
-            "Warning" or "Unknown" or "Degraded" or "Leaving" or "Left" => Yellow,
+            "Warning" or "Unknown" or "NoAccess" or "Degraded" or "Leaving" or "Left" => Yellow,
             _ => null,
         };
         bool showsColor =
@@ -98,9 +101,9 @@ public static class TableCell
         switch (value)
         {
             case PSObject item:
-                IEnumerable<string> properties = item.Properties.Select(static property =>
-                    $"{property.Name}={Describe(property.Value)}"
-                );
+                IEnumerable<string> properties = item
+                    .Properties.Where(static property => property.Name != TokenSecret)
+                    .Select(static property => $"{property.Name}={Describe(property.Value)}");
                 return "@{" + string.Join("; ", properties) + "}";
             case IDictionary table:
                 IEnumerable<string> entries = table.Keys.Cast<object>().Select(key => $"{key}={Describe(table[key])}");

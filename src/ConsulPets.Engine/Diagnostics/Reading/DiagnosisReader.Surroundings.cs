@@ -55,6 +55,9 @@ internal sealed partial class DiagnosisReader
         );
         Task<Result<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
+        Task<Result<ObservedManagementToken>> managementToken = TolerantRead.RunAsync(() =>
+            new ManagementTokenReader(cluster, set).ReadAsync(cancellationToken)
+        );
         Task<Result<IReadOnlyList<CatalogNode>>> catalog = ReadCatalogAsync(cancellationToken);
         Task<Result<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(() => ReadSetupsAsync(cancellationToken));
         Task<Result<SourceDifferences>> source = CompareWithSourceAsync(cancellationToken);
@@ -89,7 +92,7 @@ internal sealed partial class DiagnosisReader
             Certificates = await serverCertificates,
             CACertificates = await caCertificates,
             GossipKeys = await gossipKeys,
-            Rotations = await rotations,
+            Rotations = await rotations with { ManagementToken = await managementToken },
             Catalog = await catalog,
             Setups = await setups,
             Source = await source,

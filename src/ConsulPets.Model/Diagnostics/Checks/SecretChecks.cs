@@ -32,6 +32,11 @@ internal static class SecretChecks
             );
         }
 
+        if (CheckManagementToken(subject) is { } tokenVerdict)
+        {
+            return tokenVerdict;
+        }
+
         if (workload.Protection is { } stages)
         {
             return CheckVerdict.Warning(
@@ -48,6 +53,25 @@ internal static class SecretChecks
                     : "No security feature is waiting to be enforced."
             )
             .NameUnread("whether a feature was turned off", subject.Surroundings.Setups);
+    }
+
+    private static CheckVerdict? CheckManagementToken(CheckSubject subject)
+    {
+        string? problem = subject.Surroundings.Rotations.ManagementToken.IfRead() switch
+        {
+            { IsRotating: true } => "The replacement of the management token is in progress, or was interrupted. "
+                + "The previous token can still work.",
+            { CanReviveOtherToken: true } =>
+                "The settings of the servers have another management token than the Secret. "
+                    + "Each new leader creates that token again, also after you have deleted it.",
+            _ => null,
+        };
+        return problem is null
+            ? null
+            : CheckVerdict.Warning(
+                problem,
+                new Suggestion.Show($"Update-ConsulManagementToken {subject.Name} -WhatIf")
+            );
     }
 
     private static LostProtection[] FindLostProtections(CheckSubject subject)

@@ -24,6 +24,9 @@ internal static class PetSetStatus
     /// <summary>No server responds.</summary>
     public const string Unreachable = nameof(Unreachable);
 
+    /// <summary>The token is missing or not valid, or the account cannot connect to the Pods.</summary>
+    public const string NoAccess = nameof(NoAccess);
+
     /// <summary>There is a leader, but the token cannot read the state of the servers.</summary>
     public const string Unknown = nameof(Unknown);
 }

@@ -80,6 +80,11 @@ internal static class PetSetHealth
         if (observation.Consul is not { } consul)
         {
             string consulProblem = observation.ConsulProblem ?? "No server responds";
+            if (observation.ConsulRefusal is not null && !isNewSet)
+            {
+                return (PetSetStatus.NoAccess, JoinSentences(consulProblem, podProblem));
+            }
+
             string reason = podProblem.Length > 0 ? podProblem : consulProblem;
             return (isNewSet ? PetSetStatus.Bootstrapping : PetSetStatus.Unreachable, JoinSentences(reason));
         }

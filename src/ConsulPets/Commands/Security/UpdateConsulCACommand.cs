@@ -35,7 +35,9 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         (CAObservation observation, Decision<CARotationStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
         string[] notes =
-            decision.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.GetNotes(observation, TrustOnly)];
+            decision.IsDone && observation.Rotation is null
+                ? []
+                : [.. ClientAgents.GetNotes(observation, TrustOnly), .. ApplicationCA.GetNotes(observation, TrustOnly)];
         if (!decision.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";

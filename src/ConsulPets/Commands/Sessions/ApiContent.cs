@@ -78,6 +78,13 @@ internal static class ApiContent
             PSObject.AsPSObject(item).TypeNames.Add("ConsulPets.ConsulApiResponse#Instance");
         }
 
+        if (item is PSObject token && token.Properties[TableCell.TokenSecret] is not null)
+        {
+            IEnumerable<string> names = token.Properties.Select(static property => property.Name);
+            var shownNames = new PSPropertySet("DefaultDisplayPropertySet", names.Except([TableCell.TokenSecret]));
+            token.Members.Add(new PSMemberSet("PSStandardMembers", [shownNames]));
+        }
+
         if (!HasUnsafeText(item))
         {
             return item;

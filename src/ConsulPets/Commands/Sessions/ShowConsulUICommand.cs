@@ -1,6 +1,8 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Security;
 using ConsulPets.Engine.Sessions;
 using ConsulPets.Hosting;
+using ConsulPets.Security;
 using ConsulPets.Sessions;
 
 namespace ConsulPets.Commands;
@@ -27,19 +29,45 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         PetSetSession session = await GetSessionAsync(cluster, workload);
         PetSetSessions.MarkAsShown(session, RunspaceId);
         string address = $"{session.Port!.Address}/";
-        string lead = Browser.TryOpen(address) ? "Opened" : "In a browser on this computer, open";
+        bool hasBrowser = Browser.TryOpen(address);
+        string lead = hasBrowser ? "Opened" : "In a browser on this computer, open";
         await NotifyAsync($"{lead} {address} for {workload.FullName}.");
         Advice closing =
             new Advice(DescribeDefault(session))
             + Advice.Run("To close this session and its port", $"Get-ConsulSession {session.Id}")
             + new Advice(" | Disconnect-ConsulPetSet");
         await NotifyAsync(closing.Format(Location));
-        if (UIRules.FindLoginAdvice(set) is { } advice)
+        if (set.Consul is { HasAcls: true })
         {
-            await NotifyAsync(advice.Format(Location));
+            Advice login = hasBrowser ? await CopyLoginTokenAsync(cluster, set) : UIRules.SuggestLoginToken(workload);
+            await NotifyAsync(login.Format(Location));
         }
 
         await WriteAsync(session.ToSession());
+    }
+
+    // The UI also works without this token, for example for a user who cannot create tokens.
+    private async Task<Advice> CopyLoginTokenAsync(ClusterConnection cluster, PetSetObservation set)
+    {
+        var request = new TokenRequest(UIRules.LoginToken)
+        {
+            Purpose = ConsulTokenPurpose.Reader,
+            Lifetime = UIRules.LoginLifetime,
+        };
+        try
+        {
+            var creator = new TokenCreator(cluster, set, request);
+            (ConsulToken token, string secret) = await creator.RunAsync(await creator.PlanAsync(StopToken), StopToken);
+            return Clipboard.TryCopy(secret)
+                ? FormattableString.Invariant(
+                    $"To log in, paste the token from the clipboard. It only reads, and expires at {token.Expires:HH:mm}."
+                )
+                : UIRules.SuggestLoginToken(set.Workload);
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        {
+            return $"To log in, paste your own ACL token. The command cannot create one. {exception.Message}";
+        }
     }
 
     private string DescribeDefault(PetSetSession session)

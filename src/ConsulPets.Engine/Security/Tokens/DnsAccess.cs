@@ -1,0 +1,123 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ConsulPets.Security;
+
+namespace ConsulPets.Engine.Security;
+
+/// <summary>Lets the servers answer DNS queries with a token, and takes that back.</summary>
+internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set, DnsSettings settings)
+{
+    public const string Setting = "dns";
+
+    private readonly ObservedWorkload workload = set.Workload;
+    private readonly ServerTokens servers = new(cluster, set);
+
+    private ServerSecret SettingsSecret =>
+        new(cluster.Api, workload.Namespace, SecretNames.ServerSecrets(workload.Name));
+
+    private bool HasOwnSettings =>
+        workload.TokenSecret is not null
+        && workload.Credentials.GossipKey?.Name == SecretNames.ServerSecrets(workload.Name);
+
+    public static async Task<DnsAccess> OpenAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    ) => new(cluster, set, await cluster.Agent(set).ReadDnsSettingsAsync(cancellationToken));
+
+    public async Task<bool> IsAnsweringAsync(CancellationToken cancellationToken)
+    {
+        if (settings.Port <= 0)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The servers of '{workload.Name}' have no port for DNS.",
+                "Set 'ports.dns' in their settings first.",
+                workload.FullName
+            );
+        }
+
+        bool[] answers = await Task.WhenAll(
+            servers.GetRunningServers().Select(pod => AskAsync(pod, cancellationToken))
+        );
+        return answers.All(static isAnswered => isAnswered);
+    }
+
+    public async Task<DnsMethod> ChooseMethodAsync(CancellationToken cancellationToken)
+    {
+        if (!settings.HasToken)
+        {
+            return DnsMethod.Anonymous;
+        }
+
+        if (HasOwnSettings)
+        {
+            await SettingsSecret.CheckManagerAsync(cancellationToken);
+            return DnsMethod.Settings;
+        }
+
+        return settings.KeepsTokens ? DnsMethod.Volumes : DnsMethod.Anonymous;
+    }
+
+    /// <summary>Returns after each running server has answered a query.</summary>
+    public async Task EnableAsync(
+        DnsMethod method,
+        string policyName,
+        string secret,
+        CancellationToken cancellationToken
+    )
+    {
+        if (method == DnsMethod.Anonymous)
+        {
+            ConsulClient agent = cluster.Agent(set);
+            AclPolicy? policy = await agent.FindPolicyAsync(policyName, cancellationToken);
+            await agent.ChangeAnonymousPoliciesAsync(ids => ids.Union([policy!.ID]), cancellationToken);
+            cluster.OnWritten?.Invoke($"AnonymousToken {workload.Name}");
+        }
+        else
+        {
+            await SetTokenAsync(secret, cancellationToken);
+        }
+
+        await servers.WaitForEachAsync(
+            servers.GetRunningServers(),
+            pod => AskAsync(pod, cancellationToken),
+            "answers no DNS query",
+            UnknownToken.MaxReplicationDelay,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Stores the token for new servers first, and then gives it to those that run.</summary>
+    /// <param name="secret">Null to remove the token.</param>
+    public async Task SetTokenAsync(string? secret, CancellationToken cancellationToken)
+    {
+        if (HasOwnSettings)
+        {
+            JsonElement json = await SettingsSecret.FindAsync(cancellationToken) ?? default;
+            JsonObject configuration = SecretData.ParseConfiguration(json);
+            JsonObject tokens = configuration["acl"]!["tokens"]!.AsObject();
+            tokens.Remove(Setting);
+            if (secret is not null)
+            {
+                tokens[Setting] = secret;
+            }
+
+            var entries = new Dictionary<string, string?>
+            {
+                [SecretNames.ConfigurationEntry] = configuration.ToJsonString(),
+            };
+            await SettingsSecret.ChangeAsync(json.ResourceVersion(), entries, cancellationToken);
+            cluster.OnWritten?.Invoke($"Settings {SettingsSecret.Path}");
+        }
+
+        foreach (ObservedPod pod in servers.GetRunningServers())
+        {
+            await cluster.Agent(workload, pod).SetAgentTokenAsync(Setting, secret ?? string.Empty, cancellationToken);
+            cluster.OnWritten?.Invoke($"DnsToken {pod.Name}");
+        }
+    }
+
+    private Task<bool> AskAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+        DnsQuery.IsAnsweredAsync(cluster, workload, pod, settings, cancellationToken);
+}

@@ -1,0 +1,83 @@
+using ConsulPets.Raft;
+
+namespace ConsulPets.Security;
+
+/// <summary>How a rotation causes the election after which the previous token must still be gone.</summary>
+internal enum ElectionMethod
+{
+    /// <summary>The only server would have to stop for it, and has no setting that could create the token.</summary>
+    None,
+    Transfer,
+    RestartLeader,
+}
+
+/// <summary>What the replacement of the management token changes.</summary>
+/// <param name="Secrets">The other Secrets that contain a previous token.</param>
+internal sealed record ManagementTokenPlan(PetSetObservation Set, IReadOnlyList<string> Secrets)
+{
+    public bool IsResumed { get; init; }
+
+    /// <summary>Whether the servers restart, because each new leader creates the token in its settings.</summary>
+    public bool Restarts { get; init; }
+
+    /// <summary>Whether the settings have another management token than the Secret.</summary>
+    public bool RevokesSeveral { get; init; }
+
+    public string Effect
+    {
+        get
+        {
+            string interruption = (Restarts, ChooseElection(Set)) switch
+            {
+                (true, ElectionMethod.None) =>
+                    " The only server restarts, and Consul is unavailable until it is ready.",
+                (true, _) => " The servers restart, one at a time.",
+                (_, ElectionMethod.Transfer) => " The servers elect another leader.",
+                (_, ElectionMethod.RestartLeader) => " The leader restarts.",
+                _ => string.Empty,
+            };
+            return $"Programs that use the current token lose access.{interruption}";
+        }
+    }
+
+    public static ElectionMethod ChooseElection(PetSetObservation set)
+    {
+        if (set.Workload.Replicas == 1)
+        {
+            return ElectionMethod.None;
+        }
+
+        return LeaderTransferPlanner.FindUnsupportedServer(set.Consul!) is null
+            ? ElectionMethod.Transfer
+            : ElectionMethod.RestartLeader;
+    }
+
+    public IEnumerable<ConsulPetStep> GetSteps()
+    {
+        string set = Set.Workload.Name;
+        string previous = RevokesSeveral ? "the tokens in the Secret and in the settings" : "the previous token";
+        yield return new(
+            "store a new token in Secret",
+            Set.Workload.Credentials.Token!.Name,
+            "for commands and backups"
+        );
+        foreach (string secret in Secrets)
+        {
+            yield return new("replace the token in Secret", secret, "for the servers");
+        }
+
+        yield return new($"take all permissions from {previous} of", set, "programs that use it lose access");
+        if (Restarts)
+        {
+            yield return new("restart each server of", set, "a new leader creates the token that it started with");
+        }
+
+        yield return new($"delete {previous} of", set, "no server has it anymore");
+        ElectionMethod election = ChooseElection(Set);
+        if (election != ElectionMethod.None)
+        {
+            string action = election == ElectionMethod.Transfer ? "transfer leadership of" : "restart the leader of";
+            yield return new(action, set, "to prove that the token stays deleted");
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using System.Management.Automation;
+using System.Net;
+using ConsulPets.Completion;
+using ConsulPets.Engine.Security;
+using ConsulPets.Formatting;
+using ConsulPets.Hosting;
+using ConsulPets.Security;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Creates a policy, a token, and the Secret through which an application gets that token.</summary>
+[Cmdlet(VerbsCommon.New, "ConsulToken", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.Medium)]
+[OutputType(typeof(ConsulToken))]
+public sealed class NewConsulTokenCommand : TokenCmdlet
+{
+    [Parameter(Mandatory = true, Position = 0)]
+    public string Name { get; set; } = string.Empty;
+
+    [Parameter(Position = 1, ValueFromPipeline = true)]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public override PetSetReference? PetSet { get; set; }
+
+    [Parameter]
+    [ValidateNotNull]
+    public string[] ReadKey { get; set; } = [];
+
+    [Parameter]
+    [ValidateNotNull]
+    public string[] WriteKey { get; set; } = [];
+
+    [Parameter]
+    [ValidateNotNull]
+    public string[] Service { get; set; } = [];
+
+    [Parameter]
+    public SwitchParameter Lock { get; set; }
+
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    [AllowEmptyString]
+    public string? Rules { get; set; }
+
+    [Parameter]
+    [ValidateNotNull]
+    public ConsulTokenPurpose? For { get; set; }
+
+    [Parameter]
+    [ArgumentCompleter(typeof(NamespaceCompleter))]
+    [ValidateNotNullOrEmpty]
+    public string[]? SecretNamespace { get; set; }
+
+    [Parameter]
+    [ConsulDuration]
+    [ValidateNotNull]
+    public TimeSpan? ExpiresIn { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        Resolver.CheckInput(PetSet);
+        var request = new TokenRequest(Name)
+        {
+            ReadKeys = ReadKey,
+            WriteKeys = WriteKey,
+            Services = Service,
+            HoldsLocks = Lock,
+            Rules = Rules,
+            Purpose = For,
+            SecretNamespaces = SecretNamespace ?? [],
+            Lifetime = ExpiresIn,
+        };
+        request.Check()?.Throw(Name);
+        (ClusterConnection cluster, PetSetObservation set) = await OpenSetAsync("Creating a token for");
+        DescribeStop = () => $"New-ConsulToken was stopped. To complete the token '{Name}', run the command again.";
+        await (
+            For == ConsulTokenPurpose.Dns ? EnableDnsAsync(cluster, set, request) : CreateAsync(cluster, set, request)
+        );
+        DescribeStop = null;
+    }
+
+    private async Task CreateAsync(ClusterConnection cluster, PetSetObservation set, TokenRequest request)
+    {
+        TokenRules.CheckAcls(set)?.Throw(set.Workload.FullName);
+        var creator = new TokenCreator(cluster, set, request);
+        TokenPlan plan = await creator.PlanAsync(StopToken);
+        IReadOnlyList<ConsulPetStep> steps = TokenPlanner.GetSteps(plan);
+        if (steps.Count > 0 && !await ConfirmAsync(cluster, set, plan, steps))
+        {
+            return;
+        }
+
+        (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
+        await NotifyAsync(string.Join('\n', TokenPlanner.DescribeResult(plan, set.Workload, creator.HasCA)));
+        bool returnsSecret = request.SecretNamespaces.Count == 0 && !IsWhatIf();
+        await WriteAsync(
+            returnsSecret ? token with { Token = new NetworkCredential(null, secret).SecurePassword } : token
+        );
+    }
+
+    private async Task EnableDnsAsync(ClusterConnection cluster, PetSetObservation set, TokenRequest request)
+    {
+        string target = set.Workload.FullName;
+        DnsAccess dns = await DnsAccess.OpenAsync(cluster, set, StopToken);
+        if (await dns.IsAnsweringAsync(StopToken))
+        {
+            await NotifyAsync($"Nothing to do: the servers of {target} already answer DNS queries.");
+            return;
+        }
+
+        TokenRules.CheckAcls(set)?.Throw(target);
+        DnsMethod method = await dns.ChooseMethodAsync(StopToken);
+        var creator = new TokenCreator(cluster, set, request);
+        TokenPlan plan = await creator.PlanAsync(StopToken);
+        ConsulPetStep dnsStep = DnsRules.GetStep(method, set.Workload);
+        if (!await ConfirmAsync(cluster, set, plan, [.. TokenPlanner.GetSteps(plan), dnsStep]))
+        {
+            return;
+        }
+
+        // PowerShell does not ask before it creates a token, but it must ask before it opens the catalog.
+        bool needsQuestion = method == DnsMethod.Anonymous && !IsBound("Confirm");
+        if (
+            needsQuestion
+            && !await PromptAsync(() => ShouldContinue(DnsRules.AnonymousQuestion, MyInvocation.MyCommand.Name))
+        )
+        {
+            return;
+        }
+
+        (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
+        await dns.EnableAsync(method, TokenNames.GetPolicyName(Name), secret, StopToken);
+        await NotifyAsync(DnsRules.DescribeResult(method, set.Workload));
+        await WriteAsync(token);
+    }
+
+    private Task<bool> ConfirmAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        TokenPlan plan,
+        IReadOnlyList<ConsulPetStep> steps
+    )
+    {
+        string action = plan.Existing.OwnTokens.Any() ? "Change" : "Create";
+        return ConfirmAsync(
+            TableText.FormatPlan(set.Workload.FullName, steps),
+            $"{action} the token '{Name}' of {DescribePetSet(cluster, set.Workload)}?",
+            TokenPlanner.DescribeRuleChanges(plan),
+            []
+        );
+    }
+}

@@ -1,0 +1,55 @@
+using System.Management.Automation;
+using ConsulPets.Engine.Security;
+using ConsulPets.Formatting;
+using ConsulPets.Security;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Revokes ACL tokens, and deletes what New-ConsulToken has created for them.</summary>
+[Cmdlet(
+    VerbsCommon.Remove,
+    "ConsulToken",
+    DefaultParameterSetName = nameof(Name),
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High
+)]
+[OutputType(typeof(void))]
+public sealed class RemoveConsulTokenCommand : TokenCmdlet
+{
+    [Parameter(Mandatory = true, Position = 0, ParameterSetName = nameof(Name))]
+    public string[] Name { get; set; } = [];
+
+    [Parameter(Mandatory = true, ParameterSetName = nameof(AccessorId), ValueFromPipelineByPropertyName = true)]
+    public string? AccessorId { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        (ClusterConnection cluster, PetSetObservation set) = await OpenSetAsync("Removing a token of");
+        TokenRules.CheckAcls(set)?.Throw(set.Workload.FullName);
+        var remover = new TokenRemover(cluster, set);
+        foreach (string name in AccessorId is null ? Name : [AccessorId])
+        {
+            await ReportErrorsAsync(() => RemoveAsync(cluster, set.Workload, remover, name));
+        }
+    }
+
+    private async Task RemoveAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        TokenRemover remover,
+        string name
+    )
+    {
+        TokenRemoval removal = await remover.PlanAsync(name, StopToken);
+        string question = $"Revoke the token '{removal.Name}' of {DescribePetSet(cluster, workload)}? {removal.Effect}";
+        if (!await ConfirmAsync(TableText.FormatPlan(workload.FullName, [.. removal.GetSteps()]), question))
+        {
+            return;
+        }
+
+        DescribeStop = () => $"Remove-ConsulToken was stopped. To remove '{removal.Name}', run the command again.";
+        await remover.RunAsync(removal, StopToken);
+        DescribeStop = null;
+        await NotifyAsync($"Revoked the token '{removal.Name}' of {workload.FullName}.");
+    }
+}
