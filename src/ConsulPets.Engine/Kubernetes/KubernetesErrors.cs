@@ -89,7 +89,7 @@ internal static class KubernetesErrors
                     ErrorId.KubernetesNotFound,
                     $"The namespace '{namespaceName}' does not exist.",
                     Advice
-                        .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {namespaceName}")
+                        .Run("Check its name. To create the namespace", $"kubectl create namespace {namespaceName}")
                         .Format(connection.GetCommandScope(null)),
                     call.Target
                 );

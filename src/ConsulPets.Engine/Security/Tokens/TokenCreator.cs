@@ -38,21 +38,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
         TokenPlan plan = TokenPlanner.Plan(request, existing, foundSecrets, entries);
         foreach (TokenSecret secret in plan.OutdatedSecrets)
         {
-            try
-            {
-                await secrets.TryWriteAsync(secret, entries, dryRun: true, cancellationToken);
-            }
-            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.NamespaceNotFound)
-            {
-                string advice = $"Check -SecretNamespace, or create the namespace '{secret.Namespace}' first.";
-                throw new ConsulPetsException(
-                    exception.ErrorId,
-                    exception.Message,
-                    advice,
-                    secret.Namespace,
-                    exception
-                );
-            }
+            await secrets.TryWriteAsync(secret, entries, dryRun: true, cancellationToken);
         }
 
         return plan;
