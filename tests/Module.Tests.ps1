@@ -108,7 +108,7 @@ Describe 'On a cluster' -Skip:(-not $env:CONSULPETS_TEST_KUBECONFIG) {
     BeforeAll {
         $cluster = @{ KubeConfig = $env:CONSULPETS_TEST_KUBECONFIG; Namespace = 'default' }
         $name = "pester-$([guid]::NewGuid().ToString('n').Substring(0, 6))"
-        New-ConsulPetSet $name -Replicas 1 -Ephemeral @cluster
+        New-ConsulPetSet $name -Replicas 1 -Ephemeral -Insecure @cluster
         $appeared = [Threading.SpinWait]::SpinUntil({ Get-ConsulPet -PetSet $name @cluster }, [timespan]::FromMinutes(1))
     }
 

@@ -50,7 +50,7 @@ function Use-Port([scriptblock] $Action) {
 
 $null = kubectl @kubectl create namespace $set.Namespace
 try {
-    $null = New-ConsulPetSet consul @set -Image $Image -Resources $Resources -Wait 6>$null
+    $null = New-ConsulPetSet consul @set -Insecure -Image $Image -Resources $Resources -Wait 6>$null
     $data = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
     $null = Invoke-ConsulApi kv/color @set -Method Put -Body blue
     switch ($Only) {

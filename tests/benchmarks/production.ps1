@@ -137,7 +137,7 @@ $churn = $null
 $null = kubectl @kubectl create namespace $namespace
 try {
     $resources = @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = $MemoryLimit } }
-    $null = New-ConsulPetSet consul -KubeConfig $KubeConfig -Namespace $namespace -Image $Image -StorageSize 10Gi -Resources $resources -Wait
+    $null = New-ConsulPetSet consul -KubeConfig $KubeConfig -Namespace $namespace -Image $Image -Insecure -StorageSize 10Gi -Resources $resources -Wait
     $production = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
     if ('preview of an update' -match $Only) {
         Measure-Cost $Module[0] 'preview of an update' | ForEach-Object { $_.Command += ', before the set has data'; $_ }

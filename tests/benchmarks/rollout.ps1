@@ -65,7 +65,7 @@ $reader = {
 $run = @{}
 $null = kubectl @kubectl create namespace $set.Namespace
 try {
-    $null = New-ConsulPetSet @set -Image $Image -Replicas $Replicas -StorageSize 1Gi -Wait
+    $null = New-ConsulPetSet @set -Insecure -Image $Image -Replicas $Replicas -StorageSize 1Gi -Wait
     foreach ($name in $Way) {
         # A rollout waits until all servers have been healthy for 10 s.
         Start-Sleep -Seconds 10

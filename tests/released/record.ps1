@@ -103,7 +103,8 @@ function Test-Replaced([int] $Count) {
 }
 
 $common = @{ Image = $Image; StorageSize = '1Gi'; ServerConfig = $fast; Wait = $true }
-$new = { New-ConsulPetSet consul -Namespace $namespace @common }
+# Versions before 0.11 have no -Insecure.
+$new = { New-ConsulPetSet consul -Namespace $namespace -Secure:$false @common }
 $secure = { New-ConsulPetSet consul -Namespace $namespace -Secure @common }
 
 Save-Situation open $new -Files {
@@ -114,14 +115,14 @@ Save-Situation open $new -Files {
         Save-ConsulSnapshot consul -Namespace $namespace -Path (Join-Path $Folder snapshot.snap)
     }
 }
-Save-Situation daemonset { New-ConsulPetSet consul -Namespace $namespace -Kind DaemonSet -Image $Image -ServerConfig $fast -Wait }
+Save-Situation daemonset { New-ConsulPetSet consul -Namespace $namespace -Kind DaemonSet -Secure:$false -Image $Image -ServerConfig $fast -Wait }
 Save-Situation server-config { & $new; Update-ConsulPetSet consul -Namespace $namespace -ServerConfig @{ log_level = 'DEBUG' } }
 Save-Situation suspended $new 'Suspend-ConsulPetSet consul' { (Get-Set).spec.replicas -eq 0 }
 Save-Situation restart $secure 'Restart-ConsulPetSet consul' { Test-Replaced 1 }
 Save-Situation restart-one $new 'Restart-ConsulPet consul-1 -PetSet consul -Wait' { Test-Operation }
 $replace = (Get-Command Update-ConsulPetSet).Parameters.ReplacePods ? ' -ReplacePods' : ''
 Save-Situation update $new "Update-ConsulPetSet consul -Image $Image-b$replace" { Test-Replaced 1 }
-Save-Situation shrink { New-ConsulPetSet consul -Namespace $namespace -Replicas 5 @common } 'Resize-ConsulPetSet consul 3' { (Get-Set).status.replicas -eq 4 }
+Save-Situation shrink { New-ConsulPetSet consul -Namespace $namespace -Replicas 5 -Secure:$false @common } 'Resize-ConsulPetSet consul 3' { (Get-Set).status.replicas -eq 4 }
 Save-Situation grow $new 'Resize-ConsulPetSet consul 5' { (Get-Set).spec.replicas -eq 4 }
 Save-Situation gossip-key $secure 'Update-ConsulGossipKey consul' { (Get-Secret consul-server-secrets).data.Keys -match '^gossip-(next|former)$' }
 Save-Situation certificate $secure 'Update-ConsulServerCertificate consul' { (Get-Secret consul-server-secrets).metadata.annotations.Keys -match 'certificate-' }

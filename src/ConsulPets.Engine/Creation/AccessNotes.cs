@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Security;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;
 
@@ -8,7 +9,20 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>What applications need to use a set that was created from parameters.</summary>
 internal static class AccessNotes
 {
-    public static IEnumerable<string> Create(PetSetSpecification specification, ObservedWorkload set)
+    /// <summary>Reads the date from the Secret, which an earlier set can have left. Null if that fails.</summary>
+    public static async Task<DateTimeOffset?> FindCertificateExpiryAsync(
+        ClusterConnection cluster,
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    )
+    {
+        StoredCertificate? certificate = await cluster.TryAsync("cannot read the certificate of the servers", () =>
+            new CertificateSecret(cluster.Api, set).ReadAsync(cancellationToken)
+        );
+        return certificate?.NotAfter;
+    }
+
+    public static IEnumerable<string> Create(PetSetSpecification specification, ObservedWorkload set, DateTimeOffset? certificateExpiry)
     {
         PetSetSecurity security = specification.Security;
         string host = $"{ServiceSelectors.GetClientServiceName(set.Name)}.{set.Namespace}.svc";
@@ -18,6 +32,12 @@ internal static class AccessNotes
         {
             yield return $"The CA certificate is the entry '{SecretNames.CACertificateEntry}' of the "
                 + $"ConfigMap '{configMap}'.";
+        }
+
+        if (certificateExpiry is { } expiry)
+        {
+            string date = FormattableString.Invariant($"{expiry.UtcDateTime:yyyy-MM-dd}");
+            yield return $"The certificate of the servers is valid until {date}. Nothing renews it automatically.";
         }
 
         if (set.TokenSecret is { } secret)

@@ -9,7 +9,6 @@ internal sealed class CertificateAuthority : IDisposable
 {
     private const string ServerCertificate = "the certificate of the servers";
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
-    private static readonly TimeSpan ServerLifetime = TimeSpan.FromDays(730);
 
     // The clocks of the issuer and of clients can differ.
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(10);
@@ -176,11 +175,11 @@ internal sealed class CertificateAuthority : IDisposable
             request.CertificateExtensions.Add(name);
         }
 
-        DateTimeOffset notAfter =
-            now + ServerLifetime < certificate.NotAfter ? now + ServerLifetime : certificate.NotAfter;
         byte[] serial = RandomNumberGenerator.GetBytes(16);
         serial[0] &= 0x7f; // A serial number is positive.
-        using X509Certificate2 issuedCertificate = Sign(request, now - ClockSkew, notAfter, serial);
+
+        // Nothing renews the certificate, so it lasts as long as the CA.
+        using X509Certificate2 issuedCertificate = Sign(request, now - ClockSkew, certificate.NotAfter, serial);
         return (issuedCertificate.ExportCertificatePem() + "\n", ExportPem(key));
     }
 

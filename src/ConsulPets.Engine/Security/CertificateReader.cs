@@ -88,6 +88,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 );
                 return new ObservedCertificate(pod.Name, certificate.NotAfter)
                 {
+                    NotBefore = certificate.NotBefore,
                     Issuer = certificate.Issuer,
                     AsksForClient = asksForClientCertificate,
                 };

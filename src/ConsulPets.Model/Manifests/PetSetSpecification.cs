@@ -69,6 +69,9 @@ internal sealed record PetSetSpecification
     /// <summary>False for an existing set, whose own settings say whether it serves the UI.</summary>
     public bool ServesUIByDefault { get; init; } = true;
 
+    /// <summary>False for an existing set, whose own settings say whether it has <c>auto_encrypt</c>.</summary>
+    public bool AcceptsAgentsByDefault { get; init; } = true;
+
     /// <summary>
     /// False for a set from before version 0.7 or with scripts, until an update adds the start guard.
     /// </summary>

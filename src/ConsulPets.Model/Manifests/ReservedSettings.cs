@@ -48,6 +48,11 @@ internal static class ReservedSettings
         new("bootstrap", IsTrue, "each server would start its own cluster. The set uses 'bootstrap_expect' instead"),
         new("read_replica non_voting_server", IsTrue, "no server would vote"),
         new("auto_encrypt.tls auto_config.enabled", IsTrue, "it is only for clients"),
+        new(
+            "connect.enabled",
+            static (value, change) => value == "false" && change.GetNewValue("auto_encrypt.allow_tls") == "true",
+            "the service mesh stays on until you also turn off 'auto_encrypt.allow_tls', which client agents use"
+        ),
         new("segment", IsSet, "it is only for clients"),
         new("partition", static (value, _) => value is not (null or "default"), "it is only for clients"),
         new(

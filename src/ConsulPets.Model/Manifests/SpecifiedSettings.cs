@@ -23,6 +23,12 @@ internal sealed record SpecifiedSettings
 
     public bool? Acl { get; init; }
 
+    /// <summary>
+    /// Whether the user chose the protections, so that a new set gets only those that are true. Otherwise, it gets the
+    /// default ones, except for those that are false.
+    /// </summary>
+    public bool ChoosesProtections { get; init; }
+
     public CredentialReference? License { get; init; }
 
     /// <summary>The values that Update-ConsulPetSet can change.</summary>
@@ -45,12 +51,12 @@ internal sealed record SpecifiedSettings
             StorageSize = StorageSize ?? defaults.StorageSize,
             StorageClass = StorageClass ?? defaults.StorageClass,
             Ephemeral = Ephemeral ?? defaults.Ephemeral,
-            Security = new PetSetSecurity(
-                GossipEncryption ?? defaults.Security.GossipEncryption,
-                Tls ?? defaults.Security.Tls,
-                Acl ?? defaults.Security.Acl
-            ),
+            Security = ApplyTo(defaults.Security),
             License = License ?? defaults.License,
             Template = Template.ApplyTo(defaults.Template),
         };
+
+    /// <summary>Returns the specified protections, and the default ones where none was specified.</summary>
+    public PetSetSecurity ApplyTo(PetSetSecurity defaults) =>
+        new(GossipEncryption ?? defaults.GossipEncryption, Tls ?? defaults.Tls, Acl ?? defaults.Acl);
 }

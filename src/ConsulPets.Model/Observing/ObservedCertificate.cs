@@ -8,6 +8,12 @@ internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter
     /// </summary>
     public static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(30);
 
+    // cert-manager, Vault, and Consul renew a certificate before the last tenth of its lifetime, and some last only
+    // hours.
+    private const int LifetimeDivisor = 10;
+
+    public DateTimeOffset NotBefore { get; init; }
+
     /// <summary>The name of the CA that has issued it.</summary>
     public string? Issuer { get; init; }
 
@@ -19,4 +25,12 @@ internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter
 
     /// <summary>The tool that writes the Secret, for example cert-manager. Null if there is none.</summary>
     public string? Manager { get; init; }
+
+    /// <summary>Returns whether less than a period and less than a tenth of the lifetime remain.</summary>
+    public bool IsNearEnd(DateTimeOffset now, TimeSpan period)
+    {
+        TimeSpan remainingTime = NotAfter - now;
+        TimeSpan lifetime = NotAfter - NotBefore;
+        return remainingTime < period && remainingTime < lifetime / LifetimeDivisor;
+    }
 }

@@ -33,7 +33,7 @@ internal static class ExposureRules
             ErrorId.SnapshotNeedsAcls,
             $"'{request.File}' has ACL tokens, and '{set.Workload.Name}' has no ACLs. Everyone who can connect to it "
                 + "would get all keys, and the management token of the original servers.",
-            "Restore the snapshot into a pet set from 'New-ConsulPetSet -Secure'. "
+            "Restore the snapshot into a pet set with ACLs, which New-ConsulPetSet creates by default. "
                 + "To restore it here anyway, add -AllowNoAcl."
         );
     }

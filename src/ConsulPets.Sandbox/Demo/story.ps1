@@ -1,12 +1,12 @@
 # A Consul server is a pet: it has its own name, its own volume, and a vote.
-# Create three servers, and wait until all of them vote.
+# Create three servers with encryption and ACLs, and wait until all of them vote.
 New-ConsulPetSet consul -Wait
 
 # Each row combines what Kubernetes, gossip, and Raft know about one server.
 Get-ConsulPet
 
 # Store a value in Consul.
-Invoke-RestMethod "http://$((Get-ConsulPet consul-0).PodIP):8500/v1/kv/story" -Method Put -Body 'before the loss'
+Set-ConsulKey story 'before the loss' -PetSet consul
 
 # Now lose a server. Remove-Pod deletes its Pod without any check, as 'kubectl delete pod' does.
 $before = Get-ConsulPet consul-1
@@ -24,7 +24,7 @@ Wait-ConsulPetSet consul -For Stable
 $before, (Get-ConsulPet consul-1) | Format-Table Name, NodeId, Volume, PodIP
 
 # Only the address is new. For Raft, it is the same server, and it still has the value.
-Invoke-RestMethod "http://$((Get-ConsulPet consul-1).PodIP):8500/v1/kv/story?raw"
+Get-ConsulPet consul-1 | Invoke-ConsulApi 'kv/story?raw&stale'
 
 # Now lose a server of the DaemonSet.
 Wait-ConsulPetSet cattle -For Stable

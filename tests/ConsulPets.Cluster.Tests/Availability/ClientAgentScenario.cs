@@ -75,7 +75,7 @@ public sealed class ClientAgentScenario
         using var ns = new TestNamespace(cluster, "agents");
         using Shell shell = Open(ns);
         using var vault = new Vault();
-        shell.Bootstrap("consul", ShortTimers);
+        shell.Bootstrap("consul", $"-Insecure {ShortTimers}");
         var data = new UserData(ns);
         StartAgents(ns, shell, Examples("yaml")[1]);
         vault.Start(WithAddress(ns, Examples("hcl")[0]));

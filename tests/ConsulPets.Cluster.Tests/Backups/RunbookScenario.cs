@@ -22,7 +22,7 @@ public sealed partial class RunbookScenario
                 ["Restore-ConsulSnapshot:PreviousPath"] = ns.Folder,
             }
         );
-        shell.Bootstrap("consul", "-Replicas 1");
+        shell.Bootstrap("consul", "-Insecure -Replicas 1");
         var data = new UserData(ns);
         ns.Consul("consul-0", "kv", "put", "story", "saved");
         ns.Consul("consul-0", "kv", "put", "app/payment/config", "saved");

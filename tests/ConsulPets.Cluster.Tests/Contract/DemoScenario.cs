@@ -13,7 +13,7 @@ public sealed class DemoScenario
 
         Assert.Contains(
             "before the loss",
-            text[text.LastIndexOf("Invoke-RestMethod", StringComparison.Ordinal)..],
+            text[text.LastIndexOf("kv/story?raw", StringComparison.Ordinal)..],
             StringComparison.Ordinal
         );
 

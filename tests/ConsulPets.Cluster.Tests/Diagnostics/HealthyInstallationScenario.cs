@@ -48,7 +48,7 @@ public sealed class HealthyInstallationScenario(ITestOutputHelper output)
         shell.Ok(runbook[1]);
         shell.Ok(
             """
-            New-ConsulPetSet peer -Datacenter peer -Replicas 1 -Wait
+            New-ConsulPetSet peer -Datacenter peer -Insecure -Replicas 1 -Wait
             $token = Invoke-ConsulApi peering/token peer -Method Post -Body @{ PeerName = 'west' }
             $peering = @{ PeerName = 'peer'; PeeringToken = $token.PeeringToken }
             Invoke-ConsulApi peering/establish west -Method Post -Body $peering

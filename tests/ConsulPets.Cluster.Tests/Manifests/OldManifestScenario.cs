@@ -12,7 +12,7 @@ public sealed class OldManifestScenario
         using Shell shell = ns.OperatorShell();
 
         // -Manifest and -Secure exclude each other.
-        SetMode.AllowUnsecuredSets(shell);
+        SetMode.UseModuleDefault(shell);
         string command = $"New-ConsulPetSet -Manifest {Manifest("petset")} @kube -Image $image";
         shell.Ok($"{command} -WhatIf");
         Assert.Empty(ns.Api.Names("statefulsets", "services"));
@@ -57,7 +57,7 @@ public sealed class OldManifestScenario
     {
         using var ns = new TestNamespace(cluster, "daemonset");
         using Shell shell = ns.OperatorShell();
-        SetMode.AllowUnsecuredSets(shell);
+        SetMode.UseModuleDefault(shell);
         PSObject set = shell.One(
             $"ConvertFrom-PetSetManifest {Manifest("daemonset")} | New-ConsulPetSet -Name cattle @kube -Image "
                 + "$image -Wait -TimeoutSeconds 300"

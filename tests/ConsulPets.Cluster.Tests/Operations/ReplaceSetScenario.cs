@@ -19,7 +19,7 @@ public sealed class ReplaceSetScenario
             "PSDefaultParameterValues",
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
         );
-        shell.Bootstrap("blue", isSecured ? "-Secure" : string.Empty);
+        shell.Bootstrap("blue", isSecured ? "-Secure" : "-Insecure");
         string[] blocks = RunbookScenario.Blocks("replace-set.md");
         Assert.Equal(7, blocks.Length);
         using var writer = new SteadyWriter(ns, "green-0", "green-1", "green-2", "blue-0", "blue-1", "blue-2");

@@ -13,30 +13,35 @@ public static class SetMode
     public static string? Via { get; } =
         Environment.GetEnvironmentVariable("CONSULPETS_TEST_SETS") is { Length: > 0 } via ? via : null;
 
-    /// <summary>Makes New-ConsulPetSet secure all sets of a session, if the variable asks for it.</summary>
+    /// <summary>Makes New-ConsulPetSet create open sets, or secured ones if the variable asks for them.</summary>
     /// <param name="shell">The session.</param>
     /// <param name="hasPlainGossip">
     /// Whether to leave out gossip encryption, for tests that send gossip themselves.
     /// </param>
     public static void Apply(Shell shell, bool hasPlainGossip = false)
     {
-        if (Via is not null)
+        if (Via is null)
         {
-            shell.Set(
-                "PSDefaultParameterValues",
-                hasPlainGossip
-                    ? new DefaultParameterDictionary
-                    {
-                        ["New-ConsulPetSet:Tls"] = true,
-                        ["New-ConsulPetSet:Acl"] = true,
-                    }
-                    : new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = true }
-            );
+            AllowUnsecuredSets(shell);
+            return;
         }
+
+        shell.Set(
+            "PSDefaultParameterValues",
+            hasPlainGossip
+                ? new DefaultParameterDictionary { ["New-ConsulPetSet:Tls"] = true, ["New-ConsulPetSet:Acl"] = true }
+                : new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = true }
+        );
     }
 
-    /// <summary>Turns that off again, for tests that are about sets without security.</summary>
+    /// <summary>
+    /// Makes New-ConsulPetSet create open sets. Unlike -Insecure, this default still lets a command name protections.
+    /// </summary>
     public static void AllowUnsecuredSets(Shell shell) =>
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = false });
+
+    /// <summary>Leaves the choice to New-ConsulPetSet, for tests of its default, and for piped manifests.</summary>
+    public static void UseModuleDefault(Shell shell) =>
         shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary());
 
     /// <summary>Connects a session to a new set, if sets are secured.</summary>

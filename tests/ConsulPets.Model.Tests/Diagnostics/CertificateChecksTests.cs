@@ -16,6 +16,39 @@ public class CertificateChecksTests
         Assert.Equal("The Pods declare no port for HTTPS.", check.Detail);
     }
 
+    [Theory]
+    [InlineData(3650, 31, CheckResult.Passed)]
+    [InlineData(3650, 29, CheckResult.Warning)]
+    [InlineData(3650, 7, CheckResult.Warning)]
+    [InlineData(3650, 6.9, CheckResult.Failed)]
+    [InlineData(90, 29, CheckResult.Passed)]
+    [InlineData(90, 8, CheckResult.Warning)]
+    [InlineData(3, 1, CheckResult.Passed)]
+    [InlineData(3, 0.2, CheckResult.Failed)]
+    public void Certificate_needs_attention_only_in_the_last_tenth_of_its_lifetime(
+        double lifetimeDays,
+        double remainingDays,
+        CheckResult expected
+    )
+    {
+        DateTimeOffset end = Given.Now.AddDays(remainingDays);
+        var certificate = new ObservedCertificate("consul-0", end) { NotBefore = end.AddDays(-lifetimeDays) };
+
+        CheckVerdict verdict = CertificateChecks.CheckServerCertificates(CheckInput.Healthy().Observation, [certificate]);
+
+        Assert.Equal(expected, verdict.Result);
+    }
+
+    [Theory]
+    [InlineData(20, "Update-ConsulCA consul")]
+    [InlineData(900, "Update-ConsulServerCertificate consul")]
+    public void Certificate_that_ends_with_its_CA_needs_a_new_CA(int daysOfCA, string fix)
+    {
+        CheckInput input = CheckInput.Healthy().Tls(20, daysOfCA);
+
+        Assert.Equal(fix, input.Run().Single(static check => check.Name == "Certificates").Fix);
+    }
+
     [Fact]
     public void Certificate_that_expires_soon_is_not_called_expired()
     {

@@ -6,7 +6,7 @@ public sealed class FirstSetTests : FakeShellTest
     [Fact]
     public void New_open_set_names_its_address_and_the_command_that_secures_it()
     {
-        ShellResult result = Shell.Ok("New-ConsulPetSet other @kube");
+        ShellResult result = Shell.Ok("New-ConsulPetSet other -Insecure @kube");
         Assert.Contains("http://other-client.default.svc:8500", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Contains(
             "\n  Protect-ConsulPetSet other -Gossip -Tls -Acl ",
@@ -22,7 +22,7 @@ public sealed class FirstSetTests : FakeShellTest
     [InlineData("-ServerConfig @{ ACL = @{ enabled = $true } }")]
     public void New_set_suggests_no_command_that_would_refuse_it(string parameters)
     {
-        Shell.Ok($"New-ConsulPetSet other {parameters} @kube");
+        Shell.Ok($"New-ConsulPetSet other -Insecure {parameters} @kube");
         Assert.Contains("Created default/other", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Contains("docs/runbooks/connect-applications.md", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.DoesNotContain("Protect-ConsulPetSet other", Shell.Host.Screen, StringComparison.Ordinal);
@@ -47,7 +47,7 @@ public sealed class FirstSetTests : FakeShellTest
     public void Plan_says_that_a_single_server_cannot_join_a_cluster() =>
         Assert.Contains(
             "starts its own cluster",
-            Shell.Show("New-ConsulPetSet other -Replicas 1 -ServerConfig @{ retry_join = @('consul') } @kube -WhatIf"),
+            Shell.Show("New-ConsulPetSet other -Insecure -Replicas 1 -ServerConfig @{ retry_join = @('consul') } @kube -WhatIf"),
             StringComparison.Ordinal
         );
 
@@ -55,8 +55,9 @@ public sealed class FirstSetTests : FakeShellTest
     public void New_secured_set_names_its_address_CA_and_token_in_the_information_stream()
     {
         string notes =
-            $"{Shell.Ok("$null = New-ConsulPetSet other -Secure @kube -InformationVariable notes; \"$notes\"")[0]}";
+            $"{Shell.Ok("$null = New-ConsulPetSet other @kube -InformationVariable notes; \"$notes\"")[0]}";
         Assert.Matches("(?s)https://other-client.default.svc:8501.*ConfigMap 'other-ca'.*Secret 'other-token'", notes);
+        Assert.Matches(@"certificate of the servers is valid until \d{4}-\d\d-\d\d\.", notes);
         Assert.DoesNotContain("Protect-", notes, StringComparison.Ordinal);
     }
 

@@ -22,7 +22,7 @@ internal static class DataRows
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
         string image = await SandboxRows.GetConsulImageAsync(sandbox);
-        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Wait");
+        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Insecure -Wait");
         object leaderIP = session.Run($"(Get-ConsulPet {connection} | Where-Object RaftRole -eq Leader).PodIP").Objects[
             0
         ];

@@ -25,7 +25,7 @@ internal static class SandboxRows
             using var session = new WarmSession();
             string image = await GetConsulImageAsync(sandbox);
             startTime = Stopwatch.GetTimestamp();
-            session.Run($"New-ConsulPetSet consul -KubeConfig '{sandbox.KubeConfig}' -Image {image}");
+            session.Run($"New-ConsulPetSet consul -KubeConfig '{sandbox.KubeConfig}' -Image {image} -Insecure");
             session.Run($"Wait-ConsulPetSet consul -For Leader -KubeConfig '{sandbox.KubeConfig}' -TimeoutSeconds 120");
             if (round >= 0)
             {

@@ -44,8 +44,13 @@ internal static class CertificateValidation
             tls.CertificateChainPolicy.CustomTrustStore.AddRange(caCertificates);
         }
 
-        tls.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+        tls.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
+            if (caCertificates is { Count: > 0 } && sender is SslStream stream && certificate is X509Certificate2 leaf)
+            {
+                errors = RemoveFalseMismatch(errors, leaf, stream.TargetHostName);
+            }
+
             if (
                 errors == SslPolicyErrors.None
                 || skipVerification
@@ -65,6 +70,19 @@ internal static class CertificateValidation
                     + $"subject {certificate?.Subject}, valid until {certificate?.GetExpirationDateString()}"
             );
         };
+    }
+
+    /// <summary>
+    /// Returns the errors without a name mismatch if the certificate has the name. On macOS, .NET reports each
+    /// violation of Apple's rules as a mismatch (dotnet/runtime#666), such as a lifetime of more than 825 days.
+    /// </summary>
+    public static SslPolicyErrors RemoveFalseMismatch(SslPolicyErrors errors, X509Certificate2 certificate, string host)
+    {
+        bool isFalseMismatch =
+            errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            && Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && certificate.MatchesHostname(host, allowCommonName: false);
+        return isFalseMismatch ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors;
     }
 
     // The missing root must be the only problem.

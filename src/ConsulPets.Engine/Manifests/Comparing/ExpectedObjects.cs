@@ -50,6 +50,12 @@ internal static class ExpectedObjects
             ServesUIByDefault = $"{ServerConfiguration.TryParse(configuration)?["ui"]}" == "true",
         };
 
+        // A secured set without the setting stays without it, so that the same command changes nothing.
+        JsonObject settings = ServerConfigText.Parse(configuration);
+        bool acceptsAgents = $"{ServerConfiguration.Find(settings, NewServerConfiguration.AgentTlsSetting)}" == "true";
+        bool isSecured = specification.Security is { Tls: true, Acl: true };
+        specification = specification with { AcceptsAgentsByDefault = acceptsAgents || !isSecured };
+
         // Keep only the user's settings, so that the defaults can be rebuilt for another size or datacenter.
         JsonObject userSettings = MergePatch.Between(
             JsonNode.Parse(NewServerConfiguration.Build(specification))!.AsObject(),
@@ -128,6 +134,7 @@ internal static class ExpectedObjects
             HasSettingsOverlay = SettingsOverlay.IsIn(podSpec),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             ServesUIByDefault = false,
+            AcceptsAgentsByDefault = false,
             License = ServerLicense.FindReference(container),
             HasAssignedUser =
                 podSpec.Is("securityContext", "runAsNonRoot") && podSpec.Find("securityContext", "runAsUser") is null,

@@ -6,6 +6,9 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>The configuration file of the servers of a new set.</summary>
 internal static class NewServerConfiguration
 {
+    /// <summary>The setting with which the servers issue certificates to client agents.</summary>
+    public const string AgentTlsSetting = "auto_encrypt.allow_tls";
+
     /// <summary>Returns the configuration of a new set. The user's settings replace the defaults.</summary>
     public static string Build(PetSetSpecification specification)
     {
@@ -38,6 +41,11 @@ internal static class NewServerConfiguration
         {
             // Otherwise, the servers accept no new token while the primary is unavailable.
             configuration["acl"]!["enable_token_replication"] = true;
+        }
+
+        if (specification.AcceptsAgentsByDefault && CanIssueAgentCertificates(specification))
+        {
+            ServerConfiguration.Set(configuration, AgentTlsSetting, true);
         }
 
         if (specification.ServesUIByDefault && !ConfiguresUI(specification.ServerConfigJson))
@@ -110,6 +118,16 @@ internal static class NewServerConfiguration
     public static bool HasJoinAddresses(string? settings) =>
         settings is not null && ServerConfigText.Parse(settings)["retry_join"] is not (null or JsonArray { Count: 0 });
 
+    /// <summary>Returns whether the user's settings connect the servers to those of another set.</summary>
+    public static bool JoinsOtherServers(PetSetSpecification specification)
+    {
+        JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
+        string[] joinSettings = ["retry_join", "retry_join_wan", "start_join", "start_join_wan"];
+        IEnumerable<string> addresses = joinSettings.SelectMany(name => ReadList(settings[name]));
+        return FindOtherPrimary(specification) is not null
+            || addresses.Any(address => !IsOwnService(address, specification));
+    }
+
     /// <summary>
     /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form
     /// their own cluster while the other servers are unreachable.
@@ -139,6 +157,30 @@ internal static class NewServerConfiguration
         }
 
         return primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase) ? null : primary;
+    }
+
+    // Without ACLs, everybody would get a certificate. The setting also turns on the CA of the service mesh, even
+    // against 'connect.enabled', and the CA of a secondary datacenter works only if the primary has one.
+    private static bool CanIssueAgentCertificates(PetSetSpecification specification)
+    {
+        JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
+        bool turnsMeshOff = FindValue(settings, "connect.enabled") == "false";
+        bool isSecondary = FindOtherPrimary(specification) is not null;
+        return specification.Security is { Tls: true, Acl: true } && !turnsMeshOff && !isSecondary;
+    }
+
+    private static IEnumerable<string> ReadList(JsonNode? value) =>
+        value switch
+        {
+            null => [],
+            JsonArray items => items.Select(static item => $"{item}"),
+            _ => [$"{value}"],
+        };
+
+    private static bool IsOwnService(string address, PetSetSpecification specification)
+    {
+        string[] labels = address.Split(':')[0].Split('.');
+        return labels[0] == specification.Name && (labels.Length == 1 || labels[1] == specification.Namespace);
     }
 
     // Consul refuses a folder for the UI together with the built-in UI.

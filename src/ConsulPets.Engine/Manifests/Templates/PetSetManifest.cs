@@ -21,7 +21,10 @@ internal static class PetSetManifest
             return ([], []);
         }
 
-        string defaults = NewServerConfiguration.Build(specification with { ServerConfigJson = null });
+        // Whether the set gets 'auto_encrypt' depends on the user's settings, so it cannot conflict with them.
+        string defaults = NewServerConfiguration.Build(
+            specification with { ServerConfigJson = null, AcceptsAgentsByDefault = false }
+        );
         return (
             ServerConfiguration.Check(settings, specification.Image),
             NewServerConfiguration.CheckReservedSettings(

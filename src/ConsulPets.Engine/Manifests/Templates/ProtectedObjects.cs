@@ -19,7 +19,7 @@ internal static class ProtectedObjects
     {
         JsonNode spec = template["spec"]!;
         JsonNode container = spec["containers"]![ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(spec))]!;
-        PetSetSpecification securedSet = specification with { Security = new PetSetSecurity(true, true, true) };
+        PetSetSpecification securedSet = specification with { Security = PetSetSecurity.All };
         JsonNode securedSpec = PodTemplate.Build(securedSet)["spec"]!;
         JsonNode securedContainer = securedSpec["containers"]![0]!;
         if (from == ProtectionStages.Create(default))

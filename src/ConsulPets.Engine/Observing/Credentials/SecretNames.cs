@@ -78,5 +78,5 @@ internal static class SecretNames
     }
 
     public static IReadOnlyList<string> GetAll(string set) =>
-        [.. GetRequired(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), LegacyCA(set)];
+        [.. GetRequired(set, PetSetSecurity.All), LegacyCA(set)];
 }

@@ -6,6 +6,9 @@ internal static class CertificateChecks
 {
     public const string RotationPart = "whether a rotation is unfinished";
 
+    // A gate must fail while there is still time to renew a certificate.
+    private static readonly TimeSpan FailurePeriod = TimeSpan.FromDays(7);
+
     public static CheckVerdict CheckServerCertificates(CheckSubject subject) =>
         CheckIfReadable(
             subject,
@@ -24,11 +27,25 @@ internal static class CertificateChecks
             .Except(certificates.Select(static certificate => certificate.Owner));
         CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates)
             .NameUnread("the certificate", unreadServers);
+        if (verdict.Fix is not null && EndsWithCA(subject, certificates))
+        {
+            verdict = verdict with { Fix = new Suggestion.Configure($"Update-ConsulCA {subject.Name}") };
+        }
+
         return WithRotation(
             verdict,
             subject.Surroundings.Rotations.Certificate,
             "certificate",
             $"Update-ConsulServerCertificate {subject.Name}"
+        );
+    }
+
+    // A new certificate from the same CA would not last longer.
+    private static bool EndsWithCA(CheckSubject subject, IReadOnlyList<ObservedCertificate> certificates)
+    {
+        DateTimeOffset earliestExpiry = certificates.Min(static certificate => certificate.NotAfter);
+        return subject.Surroundings.CACertificates.Shows(caCertificates =>
+            caCertificates.Count > 0 && caCertificates.All(ca => ca.NotAfter <= earliestExpiry)
         );
     }
 
@@ -165,7 +182,7 @@ internal static class CertificateChecks
         string[] expiringOwners =
         [
             .. certificates
-                .Where(certificate => certificate.NotAfter < now + ObservedCertificate.ExpiryWarningPeriod)
+                .Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
                 .Select(static certificate => certificate.Owner),
         ];
         string date = FormattableString.Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");
@@ -177,7 +194,10 @@ internal static class CertificateChecks
 
         if (earliestExpiry > now)
         {
-            return CheckVerdict.Warning($"{describe(expiringOwners)} expires on {date}.", fix, expiringOwners);
+            string notice = $"{describe(expiringOwners)} expires on {date}.";
+            return certificates.Any(certificate => certificate.IsNearEnd(now, FailurePeriod))
+                ? CheckVerdict.Failed(notice, fix, expiringOwners)
+                : CheckVerdict.Warning(notice, fix, expiringOwners);
         }
 
         ObservedCertificate[] validCertificates = [.. certificates.Where(certificate => certificate.NotAfter > now)];

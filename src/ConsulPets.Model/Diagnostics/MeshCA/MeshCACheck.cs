@@ -9,10 +9,6 @@ internal static class MeshCACheck
     private const string Harm = "No service can get a mesh certificate";
     private const string Runbook = "See docs/runbooks/mesh-ca.md in the module folder.";
 
-    // Consul renews an intermediate after half of its lifetime, and some last only hours. So a certificate gets a
-    // warning only in the last tenth of its lifetime.
-    private const int ExpiryLifetimeDivisor = 10;
-
     // A new leader tries to start the CA again after 2, 6, and 14 seconds.
     private static readonly TimeSpan MaxStartTime = TimeSpan.FromSeconds(20);
 
@@ -139,10 +135,8 @@ internal static class MeshCACheck
             return CheckVerdict.Failed($"{name} expired on {date}. {advice}", null);
         }
 
-        TimeSpan lifetime = certificate.NotAfter - certificate.NotBefore;
-        bool expiresSoon =
-            remainingTime < ObservedCertificate.ExpiryWarningPeriod && remainingTime < lifetime / ExpiryLifetimeDivisor;
-        return expiresSoon
+        var observed = new ObservedCertificate(kind, certificate.NotAfter) { NotBefore = certificate.NotBefore };
+        return observed.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod)
             ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
             : CheckVerdict.Passed($"{name} is valid until {date}.");
     }

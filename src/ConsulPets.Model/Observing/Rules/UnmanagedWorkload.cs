@@ -50,7 +50,7 @@ internal sealed record UnmanagedWorkload(string Kind, PetSetObservation Set)
                 Advice.Run(
                     "Move its data into a pet set, as in 'Servers in a Deployment' in docs/runbooks/replace-set.md "
                         + "in the module folder. To start",
-                    $"New-ConsulPetSet {name}-pets"
+                    $"New-ConsulPetSet {name}-pets -Insecure"
                 )
             );
         }

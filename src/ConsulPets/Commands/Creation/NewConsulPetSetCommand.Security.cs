@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Hosting;
+using ConsulPets.Manifests;
 
 namespace ConsulPets.Commands;
 
@@ -23,6 +24,10 @@ public sealed partial class NewConsulPetSetCommand
     [Parameter(ParameterSetName = ValuesSet)]
     [Parameter(ParameterSetName = RowSet)]
     public SwitchParameter Secure { get; set; }
+
+    [Parameter(ParameterSetName = ValuesSet)]
+    [Parameter(ParameterSetName = RowSet)]
+    public SwitchParameter Insecure { get; set; }
 
     [Parameter]
     [ValidateNotNullOrEmpty]
@@ -68,19 +73,51 @@ public sealed partial class NewConsulPetSetCommand
         }
 
         PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (CACertificate is null || manifests.Count > 0)
+    }
+
+    private SpecifiedSettings ReadProtections()
+    {
+        bool? secure = ReadSwitch(Secure, nameof(Secure));
+        bool isSecure = secure is true;
+        bool? gossip = ReadSwitch(GossipEncryption, nameof(GossipEncryption), isSecure || GossipKeySecret is not null);
+        bool? tls = ReadSwitch(Tls, nameof(Tls), isSecure || CASecret is not null);
+        bool? acl = ReadSwitch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null);
+        bool namesProtection = gossip is true || tls is true || acl is true;
+        if (ReadSwitch(Insecure, nameof(Insecure)) is true)
         {
-            return;
+            if (namesProtection)
+            {
+                throw ErrorRecords.InvalidArgument(
+                    "-Insecure cannot be used together with gossip encryption, TLS, or ACLs.",
+                    "Omit -Insecure. The set then gets only the protections that you specify.",
+                    Name
+                );
+            }
+
+            (gossip, tls, acl) = (false, false, false);
         }
 
-        bool usesTls = ReadSwitch(Tls, nameof(Tls)) is true || ReadSwitch(Secure, nameof(Secure)) is true;
-        if (!usesTls)
+        bool turnsAllOff = gossip is false && tls is false && acl is false;
+        bool choosesProtections = namesProtection || turnsAllOff || secure is false;
+        if (CACertificate is not null)
         {
-            throw ErrorRecords.InvalidArgument(
-                "-CACertificate and -CAKey require TLS.",
-                "Specify -Tls or -Secure.",
-                Name
-            );
+            tls ??= !choosesProtections;
+            if (tls is false)
+            {
+                throw ErrorRecords.InvalidArgument(
+                    "-CACertificate and -CAKey require TLS.",
+                    "Omit them, or create the set with TLS.",
+                    Name
+                );
+            }
         }
+
+        return new SpecifiedSettings
+        {
+            GossipEncryption = gossip,
+            Tls = tls,
+            Acl = acl,
+            ChoosesProtections = choosesProtections,
+        };
     }
 }

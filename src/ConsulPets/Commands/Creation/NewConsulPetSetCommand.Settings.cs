@@ -27,6 +27,7 @@ public sealed partial class NewConsulPetSetCommand
         nameof(Tls),
         nameof(Acl),
         nameof(Secure),
+        nameof(Insecure),
     ];
 
     // Binding by property name would also copy the size and the image of a pet set from the pipeline.
@@ -40,8 +41,7 @@ public sealed partial class NewConsulPetSetCommand
     // A parameter that was not specified never differs from a set that exists.
     private async Task<SpecifiedSettings> ReadSettingsAsync()
     {
-        bool isSecure = ReadSwitch(Secure, nameof(Secure)) is true;
-        return new SpecifiedSettings
+        return ReadProtections() with
         {
             Kind = ReadKind(),
             Replicas = ReadReplicas(),
@@ -51,13 +51,6 @@ public sealed partial class NewConsulPetSetCommand
             StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : ReadCell(nameof(StorageSize)),
             StorageClass = StorageClass ?? ReadCell(nameof(StorageClass)),
             Ephemeral = ReadSwitch(Ephemeral, nameof(Ephemeral)),
-            GossipEncryption = ReadSwitch(
-                GossipEncryption,
-                nameof(GossipEncryption),
-                isSecure || GossipKeySecret is not null
-            ),
-            Tls = ReadSwitch(Tls, nameof(Tls), isSecure || CASecret is not null),
-            Acl = ReadSwitch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
             Template = PodSettingParameters.ReadForNewSet(FindArgument) with
             {
                 ServerConfigJson = await ServerConfigParameter.ReadAsync(

@@ -207,6 +207,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         PetSetSpecification specification = settings.ApplyTo(
             new PetSetSpecification { Name = Name, Namespace = namespaceName }
         );
+        if (!settings.ChoosesProtections)
+        {
+            var reader = new ProtectionReader(cluster, specification);
+            PetSetSecurity defaults = await reader.ReadDefaultAsync(AdoptVolumes, StopToken);
+            specification = specification with { Security = settings.ApplyTo(defaults) };
+        }
+
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
         {
             specification = specification with { HasGuard = false };
@@ -337,7 +344,10 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         );
         if (plan.RunningSet is null && manifests.Count == 0)
         {
-            await NotifyAsync(string.Join('\n', AccessNotes.Create(specification, createdSet!)));
+            DateTimeOffset? expiry = specification.Security.Tls
+                ? await AccessNotes.FindCertificateExpiryAsync(cluster, createdSet!, StopToken)
+                : null;
+            await NotifyAsync(string.Join('\n', AccessNotes.Create(specification, createdSet!, expiry)));
         }
 
         if (plan.Rejection is not null)

@@ -1,0 +1,140 @@
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace ConsulPets.Tests.Creation;
+
+/// <summary>Which protections a set gets. The fake cluster starts with the open set 'consul'.</summary>
+public sealed class DefaultSecurityTests : FakeShellTest
+{
+    [Theory]
+    [InlineData("", "gossip tls acl agents")]
+    [InlineData("-Secure", "gossip tls acl agents")]
+    [InlineData("-Kind DaemonSet", "gossip tls acl agents")]
+    [InlineData("-AdoptVolumes", "gossip tls acl agents")]
+    [InlineData("-Insecure:$false", "gossip tls acl agents")]
+    [InlineData("-ServerConfig @{ retry_join = 'other.default.svc' }", "gossip tls acl agents")]
+    [InlineData("-ServerConfig @{ connect = @{ enabled = $false } }", "gossip tls acl")]
+    [InlineData("-ServerConfig @{ auto_encrypt = @{ allow_tls = $false } }", "gossip tls acl")]
+    [InlineData("-Insecure", "")]
+    [InlineData("-Secure:$false", "")]
+    [InlineData("-Tls", "tls")]
+    [InlineData("-GossipEncryption -Acl", "gossip acl")]
+    [InlineData("-Acl:$false", "gossip tls")]
+    [InlineData("-Insecure -ServerConfig @{ retry_join = 'consul' }", "")]
+    public void New_set_is_secured_unless_the_user_chooses_its_protections(string parameters, string expected)
+    {
+        Shell.Ok($"New-ConsulPetSet other {parameters} @kube");
+
+        Assert.Equal(expected, ReadProtections("other"));
+    }
+
+    [Theory]
+    [InlineData("Insecure = 'yes'", "")]
+    [InlineData("Secure = 'false'", "")]
+    [InlineData("Secure = ''", "gossip tls acl agents")]
+    public void Row_chooses_the_protections(string cell, string expected)
+    {
+        Shell.Ok($"[pscustomobject]@{{ Name = 'other'; {cell} }} | New-ConsulPetSet @kube");
+
+        Assert.Equal(expected, ReadProtections("other"));
+    }
+
+    [Theory]
+    [InlineData("-Insecure -Secure", "InvalidArgument")]
+    [InlineData("-Insecure -CASecret consul-ca", "InvalidArgument")]
+    [InlineData("-Insecure -CACertificate ca.pem -CAKey ca.key", "InvalidArgument")]
+    [InlineData("-ServerConfig @{ retry_join = @('consul') }", "PrimarySecretsRequired")]
+    [InlineData("-ServerConfig @{ retry_join = 'other.east.svc' } -Tls:$false", "PrimarySecretsRequired")]
+    [InlineData("-ServerConfig @{ retry_join_wan = @('east') }", "PrimarySecretsRequired")]
+    [InlineData("-ServerConfig @{ primary_datacenter = 'east' }", "PrimarySecretsRequired")]
+    public void Unclear_choice_is_refused_before_anything_is_created(string parameters, string errorId)
+    {
+        Assert.Equal(errorId, Shell.Run($"New-ConsulPetSet other {parameters} @kube").ErrorId);
+        Assert.Empty(Server.Writes);
+    }
+
+    [Fact]
+    public void Plain_command_does_not_change_a_running_open_set()
+    {
+        Shell.Ok("New-ConsulPetSet consul @kube");
+
+        Assert.Empty(Server.Writes);
+    }
+
+    [Theory]
+    [InlineData("-Insecure", "-ServerConfig @{ retry_join = @('consul'); cert_file = '/own/tls.crt' }", "")]
+    [InlineData("-Tls", "", "tls")]
+    [InlineData("-ServerConfig @{ auto_encrypt = $null }", "", "gossip tls acl")]
+    [InlineData("", "", "gossip tls acl agents")]
+    public void Creation_that_continues_keeps_its_protections(string firstChoice, string parameters, string expected)
+    {
+        Shell.Ok($"New-ConsulPetSet other {firstChoice} {parameters} @kube");
+
+        Shell.Ok($"New-ConsulPetSet other {parameters} @kube");
+
+        Assert.Equal(expected, ReadProtections("other"));
+    }
+
+    [Theory]
+    [InlineData("-Insecure", "")]
+    [InlineData("-GossipEncryption", "gossip")]
+    [InlineData("-Tls -Acl", "tls acl agents")]
+    [InlineData("-Secure", "gossip tls acl agents")]
+    public void Adopted_volumes_keep_the_protections_of_the_earlier_set(string earlierChoice, string expected)
+    {
+        const string Create = "New-ConsulPetSet consul -Image hashicorp/consul:1.22.7 -Force @kube -Confirm:$false";
+        Set.RecreatesPods = false;
+        RemoveServers();
+        Shell.Ok($"{Create} -AdoptVolumes {earlierChoice}");
+        RemoveServers();
+
+        Shell.Ok($"{Create} -AdoptVolumes");
+
+        Assert.Equal(expected, ReadProtections("consul"));
+    }
+
+    [Fact]
+    public void Manifest_of_an_open_set_stays_open()
+    {
+        Shell.Ok("New-ConsulPetSet other -Insecure @kube");
+
+        Shell.Ok("New-ConsulPetSet copy -Manifest (Export-ConsulPetSet other @kube) @kube");
+
+        Assert.Equal(string.Empty, ReadProtections("copy"));
+    }
+
+    [Fact]
+    public void Mesh_cannot_be_turned_off_while_the_servers_issue_certificates_to_agents()
+    {
+        const string Settings = "@{ connect = @{ enabled = $false }; auto_encrypt = @{ allow_tls = $true } }";
+
+        Assert.Equal("ServerConfigInvalid", Shell.Run($"New-ConsulPetSet other -ServerConfig {Settings} @kube").ErrorId);
+    }
+
+    private void RemoveServers()
+    {
+        Set.Cluster.Remove("default", "statefulsets", "consul");
+        foreach (JsonObject pod in Set.Cluster.All("pods").ToArray())
+        {
+            Set.Cluster.Remove("default", "pods", $"{pod["metadata"]!["name"]}");
+        }
+    }
+
+    private string ReadProtections(string set)
+    {
+        JsonNode settings = JsonNode.Parse($"{FindData("configmaps", $"{set}-config")!["server.json"]}")!;
+        string encodedSecrets = $"{FindData("secrets", $"{set}-server-secrets")?["secrets.json"]}";
+        string secrets = Encoding.UTF8.GetString(Convert.FromBase64String(encodedSecrets));
+        (string Name, bool IsOn)[] protections =
+        [
+            ("gossip", secrets.Contains("\"encrypt\"", StringComparison.Ordinal)),
+            ("tls", (bool?)settings["verify_incoming_rpc"] is true),
+            ("acl", (string?)settings["acl"]?["default_policy"] == "deny"),
+            ("agents", (bool?)settings["auto_encrypt"]?["allow_tls"] is true),
+        ];
+        return string.Join(' ', protections.Where(static entry => entry.IsOn).Select(static entry => entry.Name));
+    }
+
+    private JsonNode? FindData(string resource, string name) =>
+        Set.Cluster.All(resource).SingleOrDefault(item => (string?)item["metadata"]!["name"] == name)?["data"];
+}
