@@ -22,7 +22,11 @@ internal static class AccessNotes
         return certificate?.NotAfter;
     }
 
-    public static IEnumerable<string> Create(PetSetSpecification specification, ObservedWorkload set, DateTimeOffset? certificateExpiry)
+    public static IEnumerable<string> Create(
+        PetSetSpecification specification,
+        ObservedWorkload set,
+        DateTimeOffset? certificateExpiry
+    )
     {
         PetSetSecurity security = specification.Security;
         string host = $"{ServiceSelectors.GetClientServiceName(set.Name)}.{set.Namespace}.svc";

@@ -23,6 +23,7 @@ internal sealed partial class PetSetCreator
     )
     {
         PetSetManifest.Check(specification);
+        PetSetManifest.CheckReservedSettings(specification);
         return PlanAsync(specification, parameters, null, options, cancellationToken);
     }
 

@@ -202,7 +202,7 @@ public sealed class ClientAgentScenario
                 .Select(ClusterApi.NameOf),
         ];
 
-    private static bool IsReady(JsonElement pod) =>
+    internal static bool IsReady(JsonElement pod) =>
         pod.At("status").TryGetProperty("containerStatuses", out JsonElement containers)
         && containers[0].At("ready").GetBoolean();
 

@@ -62,7 +62,7 @@ public sealed class MonitoringScenario
         using var ns = new TestNamespace(cluster, "scrape");
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
-        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        shell.Bootstrap("consul", $"-Insecure -Replicas 1 {ShortTimers}");
         shell.Ok(Step(0));
         prometheus.Start(ns, null);
         prometheus.WaitForServers("consul-0");

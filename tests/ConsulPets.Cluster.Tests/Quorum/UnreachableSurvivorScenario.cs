@@ -78,7 +78,7 @@ public sealed class UnreachableSurvivorScenario
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
-        ns.BootstrapWithoutGuard(shell, parameters);
+        ns.BootstrapWithoutGuard(shell, $"-Insecure {parameters}");
         WriteKeys(ns, shell);
         LoseTwoServers(ns, shell);
         Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");

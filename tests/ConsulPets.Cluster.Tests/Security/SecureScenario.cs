@@ -12,6 +12,27 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed class SecureScenario
 {
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Default_set_is_closed_to_a_Pod_without_a_token_and_accepts_a_client_agent(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "default");
+        using Shell shell = ns.OperatorShell();
+        SetMode.UseModuleDefault(shell);
+        shell.Bootstrap("consul", "-Replicas 1");
+        ns.Api.PutKey("consul-0", "shop/password", "private-value");
+        ns.Api.PutConsul("consul-0", "agent/service/register", """{"Name":"private-service"}""");
+        string[] containers = ns.ServerContainers();
+
+        string answers = ReadWithoutToken(ns);
+
+        Assert.Contains("403", answers, StringComparison.Ordinal);
+        Assert.DoesNotMatch("private-value|private-service|consul-0|Saved and verified", answers);
+        AssertRejectsGossipWithoutKey(ns, shell, shell.Servers()["consul-0"].Text("PodIP"));
+        AssertAcceptsAgent(ns);
+        Assert.Equal(containers, ns.ServerContainers());
+    }
+
     [Scenario(ClusterKind.Real)]
     public void Secured_set_rejects_clients_without_credentials_and_needs_only_its_name_from_an_operator(
         ClusterKind cluster
@@ -124,6 +145,75 @@ public sealed class SecureScenario
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return request;
+    }
+
+    // The CA certificate is no secret, so the Pod gets it.
+    private static string ReadWithoutToken(TestNamespace ns)
+    {
+        ns.Api.Create(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: { name: reader }
+            spec:
+              restartPolicy: Never
+              volumes: [{ name: ca, configMap: { name: consul-ca } }]
+              containers:
+              - name: consul
+                image: {{ns.Cluster.ConsulImage}}
+                volumeMounts: [{ name: ca, mountPath: /ca }]
+                command:
+                - /bin/sh
+                - -c
+                - |
+                  export CONSUL_HTTP_ADDR=https://consul-client:8501 CONSUL_CACERT=/ca/ca.crt
+                  until consul kv get shop/password 2>&1 | grep -e 403 -e private; do sleep 1; done
+                  consul kv get -recurse
+                  consul catalog services
+                  consul catalog nodes
+                  consul members
+                  consul snapshot save /tmp/all.snap
+                  exit 0
+            """
+        );
+        Wait.Until(
+            () => ns.Api.Get("pods", "reader").At("status.phase").GetString() == "Succeeded",
+            "the Pod gets no answer from Consul"
+        );
+        return ns.Api.Log("reader");
+    }
+
+    // The agent has no certificate of its own, and can read a key only after the servers have issued one.
+    private static void AssertAcceptsAgent(TestNamespace ns)
+    {
+        ns.Api.Create(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: { name: agent }
+            spec:
+              terminationGracePeriodSeconds: 1
+              volumes: [{ name: secrets, secret: { secretName: consul-server-secrets } }]
+              containers:
+              - name: consul
+                image: {{ns.Cluster.ConsulImage}}
+                volumeMounts: [{ name: secrets, mountPath: /secrets }]
+                env:
+                - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+                - { name: CONSUL_HTTP_TOKEN, valueFrom: { secretKeyRef: { name: consul-token, key: token } } }
+                readinessProbe: { exec: { command: [consul, kv, get, shop/password] }, periodSeconds: 1, timeoutSeconds: 10 }
+                command:
+                - /bin/sh
+                - -ec
+                - |
+                  mkdir -p /tmp/data/serf
+                  cp /secrets/gossip-keyring /tmp/data/serf/local.keyring
+                  exec consul agent -data-dir=/tmp/data -bind="$POD_IP" -retry-join=consul -retry-interval=1s \
+                    -hcl='auto_encrypt { tls = true } ca_file = "/secrets/ca.crt" verify_outgoing = true' \
+                    -hcl="acl { enabled = true, tokens { agent = \"$CONSUL_HTTP_TOKEN\" } }"
+            """
+        );
+        Wait.Until(() => ClientAgentScenario.IsReady(ns.Api.Get("pods", "agent")), () => ns.Api.Log("agent"));
     }
 
     private static void AssertRejectsStrangers(TestNamespace ns, Shell shell, string address)
@@ -256,10 +346,9 @@ public sealed class SecureScenario
         string token = ns.Api.Secret("consul-token", "token");
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
         Assert.Equal(token, ns.Api.Secret("consul-token", "token"));
-        Assert.Equal(
-            "Healthy",
-            shell.Bootstrap("consul", $"-Secure -AdoptVolumes {ShortTimersWithWan}").Text("Status")
-        );
+        SetMode.UseModuleDefault(shell);
+        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-AdoptVolumes {ShortTimersWithWan}").Text("Status"));
+        Assert.Equal(403, ns.Api.ConsulStatus("consul-1", "operator/raft/configuration", string.Empty));
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul @kube").Output.Count);
         data.AssertOnEveryServer();
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");

@@ -40,7 +40,7 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// <summary>Returns the command that creates a set with these facts.</summary>
     public static string GetCreationScript(IReadOnlyDictionary<string, string> facts, string label)
     {
-        string protection = string.Empty;
+        string protection = "-Insecure";
         if (facts[SetFacts.CA].Length > 0)
         {
             protection = "-Secure";

@@ -235,7 +235,7 @@ public class PetSetManifestTests
     {
         Assert.Contains(
             "'quantum_mode'",
-            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" }).Warnings),
+            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" })),
             StringComparison.Ordinal
         );
         Assert.Empty(

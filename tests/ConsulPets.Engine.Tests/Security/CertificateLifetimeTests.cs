@@ -27,7 +27,10 @@ public sealed class CertificateLifetimeTests
     [InlineData("127.0.0.1", true)]
     [InlineData("server.dc2.consul", false)]
     [InlineData("", false)]
-    public void Mismatch_that_macOS_reports_for_a_long_lifetime_counts_only_if_the_name_differs(string host, bool hasName)
+    public void Mismatch_that_macOS_reports_for_a_long_lifetime_counts_only_if_the_name_differs(
+        string host,
+        bool hasName
+    )
     {
         const SslPolicyErrors ChainErrors = SslPolicyErrors.RemoteCertificateChainErrors;
         const SslPolicyErrors Reported = ChainErrors | SslPolicyErrors.RemoteCertificateNameMismatch;

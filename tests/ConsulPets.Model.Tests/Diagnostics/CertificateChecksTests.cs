@@ -34,7 +34,10 @@ public class CertificateChecksTests
         DateTimeOffset end = Given.Now.AddDays(remainingDays);
         var certificate = new ObservedCertificate("consul-0", end) { NotBefore = end.AddDays(-lifetimeDays) };
 
-        CheckVerdict verdict = CertificateChecks.CheckServerCertificates(CheckInput.Healthy().Observation, [certificate]);
+        CheckVerdict verdict = CertificateChecks.CheckServerCertificates(
+            CheckInput.Healthy().Observation,
+            [certificate]
+        );
 
         Assert.Equal(expected, verdict.Result);
     }

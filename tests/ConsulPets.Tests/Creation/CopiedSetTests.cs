@@ -26,6 +26,13 @@ public sealed class CopiedSetTests : FakeShellTest
     }
 
     [Fact]
+    public void Copy_of_an_open_set_stays_open()
+    {
+        Shell.Ok($"New-ConsulPetSet first @kube -Insecure; {Copy}");
+        Assert.Empty(Set.Cluster.All("secrets"));
+    }
+
+    [Fact]
     public void Copy_gets_a_certificate_for_its_names_and_the_specified_size()
     {
         Shell.Ok($"New-ConsulPetSet first @kube -Secure; {Copy} -StorageSize 7Gi");

@@ -12,15 +12,16 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("-Kind DaemonSet", "gossip tls acl agents")]
     [InlineData("-AdoptVolumes", "gossip tls acl agents")]
     [InlineData("-Insecure:$false", "gossip tls acl agents")]
-    [InlineData("-ServerConfig @{ retry_join = 'other.default.svc' }", "gossip tls acl agents")]
+    [InlineData("-ServerConfig @{ retry_join = @('other.default.svc') }", "gossip tls acl agents")]
     [InlineData("-ServerConfig @{ connect = @{ enabled = $false } }", "gossip tls acl")]
     [InlineData("-ServerConfig @{ auto_encrypt = @{ allow_tls = $false } }", "gossip tls acl")]
+    [InlineData("-ServerConfig @{ acl = @{ default_policy = 'allow' } }", "gossip tls")]
     [InlineData("-Insecure", "")]
     [InlineData("-Secure:$false", "")]
     [InlineData("-Tls", "tls")]
     [InlineData("-GossipEncryption -Acl", "gossip acl")]
     [InlineData("-Acl:$false", "gossip tls")]
-    [InlineData("-Insecure -ServerConfig @{ retry_join = 'consul' }", "")]
+    [InlineData("-Insecure -ServerConfig @{ retry_join = @('consul') }", "")]
     public void New_set_is_secured_unless_the_user_chooses_its_protections(string parameters, string expected)
     {
         Shell.Ok($"New-ConsulPetSet other {parameters} @kube");
@@ -44,7 +45,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("-Insecure -CASecret consul-ca", "InvalidArgument")]
     [InlineData("-Insecure -CACertificate ca.pem -CAKey ca.key", "InvalidArgument")]
     [InlineData("-ServerConfig @{ retry_join = @('consul') }", "PrimarySecretsRequired")]
-    [InlineData("-ServerConfig @{ retry_join = 'other.east.svc' } -Tls:$false", "PrimarySecretsRequired")]
+    [InlineData("-ServerConfig @{ retry_join = @('other.east.svc') } -Tls:$false", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join_wan = @('east') }", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ primary_datacenter = 'east' }", "PrimarySecretsRequired")]
     public void Unclear_choice_is_refused_before_anything_is_created(string parameters, string errorId)
@@ -94,21 +95,14 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Fact]
-    public void Manifest_of_an_open_set_stays_open()
-    {
-        Shell.Ok("New-ConsulPetSet other -Insecure @kube");
-
-        Shell.Ok("New-ConsulPetSet copy -Manifest (Export-ConsulPetSet other @kube) @kube");
-
-        Assert.Equal(string.Empty, ReadProtections("copy"));
-    }
-
-    [Fact]
     public void Mesh_cannot_be_turned_off_while_the_servers_issue_certificates_to_agents()
     {
         const string Settings = "@{ connect = @{ enabled = $false }; auto_encrypt = @{ allow_tls = $true } }";
 
-        Assert.Equal("ServerConfigInvalid", Shell.Run($"New-ConsulPetSet other -ServerConfig {Settings} @kube").ErrorId);
+        Assert.Equal(
+            "ServerConfigInvalid",
+            Shell.Run($"New-ConsulPetSet other -ServerConfig {Settings} @kube").ErrorId
+        );
     }
 
     private void RemoveServers()
@@ -122,7 +116,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
 
     private string ReadProtections(string set)
     {
-        JsonNode settings = JsonNode.Parse($"{FindData("configmaps", $"{set}-config")!["server.json"]}")!;
+        JsonNode settings = JsonNode.Parse($"{FindData("configmaps", $"{set}-server")!["server.json"]}")!;
         string encodedSecrets = $"{FindData("secrets", $"{set}-server-secrets")?["secrets.json"]}";
         string secrets = Encoding.UTF8.GetString(Convert.FromBase64String(encodedSecrets));
         (string Name, bool IsOn)[] protections =

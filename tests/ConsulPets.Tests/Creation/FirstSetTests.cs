@@ -47,15 +47,16 @@ public sealed class FirstSetTests : FakeShellTest
     public void Plan_says_that_a_single_server_cannot_join_a_cluster() =>
         Assert.Contains(
             "starts its own cluster",
-            Shell.Show("New-ConsulPetSet other -Insecure -Replicas 1 -ServerConfig @{ retry_join = @('consul') } @kube -WhatIf"),
+            Shell.Show(
+                "New-ConsulPetSet other -Insecure -Replicas 1 -ServerConfig @{ retry_join = @('consul') } @kube -WhatIf"
+            ),
             StringComparison.Ordinal
         );
 
     [Fact]
     public void New_secured_set_names_its_address_CA_and_token_in_the_information_stream()
     {
-        string notes =
-            $"{Shell.Ok("$null = New-ConsulPetSet other @kube -InformationVariable notes; \"$notes\"")[0]}";
+        string notes = $"{Shell.Ok("$null = New-ConsulPetSet other @kube -InformationVariable notes; \"$notes\"")[0]}";
         Assert.Matches("(?s)https://other-client.default.svc:8501.*ConfigMap 'other-ca'.*Secret 'other-token'", notes);
         Assert.Matches(@"certificate of the servers is valid until \d{4}-\d\d-\d\d\.", notes);
         Assert.DoesNotContain("Protect-", notes, StringComparison.Ordinal);

@@ -106,7 +106,9 @@ public sealed class OtherServerTests : IAsyncLifetime
     public void Plan_of_a_set_that_joins_other_servers_says_that_it_does_not_join_its_own() =>
         Assert.Contains(
             "and not their own Service 'green'",
-            set.Shell.Show("New-ConsulPetSet green @kube -Insecure -ServerConfig @{ retry_join = @('consul') } -WhatIf"),
+            set.Shell.Show(
+                "New-ConsulPetSet green @kube -Insecure -ServerConfig @{ retry_join = @('consul') } -WhatIf"
+            ),
             StringComparison.Ordinal
         );
 

@@ -120,10 +120,10 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("@{ PORTS = @(@{ Http = 8080 }) }", "ports.http")]
-    [InlineData("@{ ports = @{ http = -1 } }", "ports.http")]
+    [InlineData("@{ PORTS = @(@{ Http = 8080 }) } -Insecure", "ports.http")]
+    [InlineData("@{ ports = @{ http = -1 } } -Insecure", "ports.http")]
     [InlineData("@{ ports = @{ serf_lan = 9301 } }", "ports.serf_lan")]
-    [InlineData("@{ ports = @{ dns = 8500 } }", "ports.dns")]
+    [InlineData("@{ ports = @{ dns = 8500 } } -Insecure", "ports.dns")]
     [InlineData("@{ ports = @{ serf_wan = 8502; grpc = 8502 } }", "ports.serf_wan")]
     [InlineData("@{ ports = @{ https = $null } } -Tls", "ports.https")]
     [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Tls", "ports.https")]
@@ -151,7 +151,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
             + "advertise_addr_wan = '{{ GetPrivateIP }}' }",
         0
     )]
-    [InlineData("@{ client_addr = '127.0.0.1'; addresses = @{ http = '0.0.0.0' } }", 0)]
+    [InlineData("@{ client_addr = '127.0.0.1'; addresses = @{ http = '0.0.0.0' } } -Insecure", 0)]
     [InlineData("@{ ports = @{ http = 8500 }; verify_outgoing = $false; acl = @{ enabled = $false } } -Secure", 0)]
     [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Tls", 0)]
     [InlineData(

@@ -32,7 +32,10 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
             .. caCertificates.Select(static certificate => new ObservedCertificate(
                 certificate.Subject,
                 certificate.NotAfter
-            ) { NotBefore = certificate.NotBefore }),
+            )
+            {
+                NotBefore = certificate.NotBefore,
+            }),
         ];
     }
 

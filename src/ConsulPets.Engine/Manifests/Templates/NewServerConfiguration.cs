@@ -123,7 +123,9 @@ internal static class NewServerConfiguration
     {
         JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
         string[] joinSettings = ["retry_join", "retry_join_wan", "start_join", "start_join_wan"];
-        IEnumerable<string> addresses = joinSettings.SelectMany(name => ReadList(settings[name]));
+        IEnumerable<string> addresses = joinSettings
+            .SelectMany(name => settings[name] as JsonArray ?? [])
+            .Select(static address => $"{address}");
         return FindOtherPrimary(specification) is not null
             || addresses.Any(address => !IsOwnService(address, specification));
     }
@@ -166,16 +168,10 @@ internal static class NewServerConfiguration
         JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
         bool turnsMeshOff = FindValue(settings, "connect.enabled") == "false";
         bool isSecondary = FindOtherPrimary(specification) is not null;
-        return specification.Security is { Tls: true, Acl: true } && !turnsMeshOff && !isSecondary;
+        bool turnsAclsOff =
+            FindValue(settings, "acl.enabled") == "false" || FindValue(settings, "acl.default_policy") == "allow";
+        return specification.Security is { Tls: true, Acl: true } && !turnsAclsOff && !turnsMeshOff && !isSecondary;
     }
-
-    private static IEnumerable<string> ReadList(JsonNode? value) =>
-        value switch
-        {
-            null => [],
-            JsonArray items => items.Select(static item => $"{item}"),
-            _ => [$"{value}"],
-        };
 
     private static bool IsOwnService(string address, PetSetSpecification specification)
     {

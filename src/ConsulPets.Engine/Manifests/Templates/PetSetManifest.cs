@@ -11,28 +11,31 @@ internal static class PetSetManifest
 {
     /// <summary>Checks values that Kubernetes would accept although no server can start with them.</summary>
     /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid.</exception>
-    public static (IReadOnlyList<string> Warnings, IReadOnlyList<string> PlanNotes) Check(
-        PetSetSpecification specification
-    )
+    /// <returns>Warnings.</returns>
+    public static IReadOnlyList<string> Check(PetSetSpecification specification)
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
+        return specification.ServerConfigJson is { } settings
+            ? ServerConfiguration.Check(settings, specification.Image)
+            : [];
+    }
+
+    /// <summary>Checks the user's settings against those that the set controls, which depend on TLS.</summary>
+    /// <inheritdoc cref="ReservedSettings.Check"/>
+    public static IReadOnlyList<string> CheckReservedSettings(PetSetSpecification specification)
+    {
         if (specification.ServerConfigJson is not { } settings)
         {
-            return ([], []);
+            return [];
         }
 
         // Whether the set gets 'auto_encrypt' depends on the user's settings, so it cannot conflict with them.
-        string defaults = NewServerConfiguration.Build(
-            specification with { ServerConfigJson = null, AcceptsAgentsByDefault = false }
-        );
-        return (
-            ServerConfiguration.Check(settings, specification.Image),
-            NewServerConfiguration.CheckReservedSettings(
-                defaults,
-                settings,
-                specification.Replicas,
-                hasGeneratedObjects: true
-            )
+        PetSetSpecification defaults = specification with { ServerConfigJson = null, AcceptsAgentsByDefault = false };
+        return NewServerConfiguration.CheckReservedSettings(
+            NewServerConfiguration.Build(defaults),
+            settings,
+            specification.Replicas,
+            hasGeneratedObjects: true
         );
     }
 

@@ -77,6 +77,5 @@ internal static class SecretNames
         return [$"{prefix}-bootstrap-acl-token", $"{prefix}-gossip-encryption-key"];
     }
 
-    public static IReadOnlyList<string> GetAll(string set) =>
-        [.. GetRequired(set, PetSetSecurity.All), LegacyCA(set)];
+    public static IReadOnlyList<string> GetAll(string set) => [.. GetRequired(set, PetSetSecurity.All), LegacyCA(set)];
 }

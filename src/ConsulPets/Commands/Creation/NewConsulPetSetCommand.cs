@@ -207,6 +207,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         PetSetSpecification specification = settings.ApplyTo(
             new PetSetSpecification { Name = Name, Namespace = namespaceName }
         );
+        IReadOnlyList<string> warnings = PetSetManifest.Check(specification);
         if (!settings.ChoosesProtections)
         {
             var reader = new ProtectionReader(cluster, specification);
@@ -220,7 +221,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             AddPlanNote(ServerStart.ScriptsNote);
         }
 
-        (IReadOnlyList<string> warnings, IReadOnlyList<string> planNotes) = PetSetManifest.Check(specification);
+        IReadOnlyList<string> planNotes = PetSetManifest.CheckReservedSettings(specification);
         foreach (string warning in warnings)
         {
             await WarnAsync(warning);
