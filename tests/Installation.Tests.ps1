@@ -197,6 +197,8 @@ Describe 'Installation' {
                     '$env:KUBECONFIG = ".\.kube\config"'
                     ". 'Z:$root/src/ConsulPets.Sandbox/Demo/session.ps1' -Module ConsulPets -Image $Image"
                     '$env:KUBECONFIG = ''".\.kube\config"'''
+                    # Wine cannot create the key of a CA.
+                    '$PSDefaultParameterValues["New-ConsulPetSet:Insecure"] = $true'
                     Get-DocumentedCommand 'quick start'
                     ". 'Z:$root/tests/hosts/windows.ps1' -Image $Image-b"
                 )

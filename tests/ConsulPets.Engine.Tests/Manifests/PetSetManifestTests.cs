@@ -239,9 +239,12 @@ public class PetSetManifestTests
             StringComparison.Ordinal
         );
         Assert.Empty(
-            PetSetManifest
-                .Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" })
-                .Warnings
+            PetSetManifest.Check(
+                Plain with
+                {
+                    ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""",
+                }
+            )
         );
     }
 
