@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Creation;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Manifests;
@@ -11,6 +12,9 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>The volumes that an earlier set left under the name of a new one.</summary>
 internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecification specification)
 {
+    /// <summary>Whether the servers get no ACLs although the user did not ask for that.</summary>
+    public bool LacksAclsByDefault { get; init; }
+
     /// <summary>Returns the names of the volumes, and of those that Kubernetes is deleting.</summary>
     /// <exception cref="ConsulPetsException">
     /// LeftoverVolumes if the user did not decide what happens to them, VolumesInUse, and others.
@@ -99,6 +103,13 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
                 claims,
                 cancellationToken
             );
+        }
+
+        if (LacksAclsByDefault && dataVersions is { HasAcls: true })
+        {
+            throw DefaultProtections
+                .RefuseVolumesWithAcls(specification.Name)
+                .ToException($"{specification.Namespace}/{specification.Name}");
         }
 
         (string? image, RolloutFinding finding) = StoppedData.ChooseImageForVolumes(

@@ -21,7 +21,12 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
             manifest is null && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken);
         specification = specification with { HasAssignedUser = hasAssignedUser };
         IReadOnlyList<string> claimTemplates = manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume];
-        var volumes = new LeftoverVolumes(cluster, specification);
+        bool hasAclChoice = manifest is not null || parameters.ChoosesProtections || parameters.Acl is not null;
+        bool hasOwnAcls = NewServerConfiguration.EnablesAcls(specification.ServerConfigJson);
+        var volumes = new LeftoverVolumes(cluster, specification)
+        {
+            LacksAclsByDefault = !specification.Security.Acl && !hasAclChoice && !hasOwnAcls,
+        };
         IReadOnlyList<string> leftoverClaims = [];
         IReadOnlyList<string> deletingClaims = [];
         if (existingSet is null || options.AdoptVolumes)

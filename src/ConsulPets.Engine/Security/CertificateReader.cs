@@ -65,11 +65,13 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             return certificates;
         }
 
+        DateTimeOffset? endOfCA = await FindEndOfCAAsync(cluster, set.Workload, cancellationToken);
         return
         [
             .. certificates.Select(certificate =>
                 certificate with
                 {
+                    EndsWithCA = endOfCA is { } end && end <= certificate.NotAfter,
                     IsRenewed =
                         storedCertificate.NotAfter > certificate.NotAfter
                         && storedCertificate.NotAfter > set.ObservedAt,
@@ -98,6 +100,21 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 return null;
             }
         }
+    }
+
+    // During a rotation, the servers trust two CAs.
+    private static async Task<DateTimeOffset?> FindEndOfCAAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        string? pem = await cluster.TryAsync("cannot read the CA", () =>
+            new PetSetCredentials(cluster.Api, workload).GetCACertificateAsync(cancellationToken)
+        );
+        var caCertificates = new X509Certificate2Collection();
+        caCertificates.ImportFromPem(pem);
+        return caCertificates.Max(static certificate => (DateTimeOffset?)certificate.NotAfter);
     }
 
     /// <summary>Returns the certificates of all running servers.</summary>

@@ -25,4 +25,14 @@ internal static class DefaultProtections
 
         return current ?? PetSetSecurity.All;
     }
+
+    /// <summary>Returns the refusal for volumes with ACLs whose earlier set left no Secret with a token.</summary>
+    public static PlanRefusal RefuseVolumesWithAcls(string setName) =>
+        new(
+            ErrorId.LeftoverVolumes,
+            $"The volumes of the earlier set '{setName}' were written with ACLs, but no Secret has its tokens. "
+                + "Without ACLs, every Pod could read and change the data.",
+            "Restore the Secrets of the earlier set, and run this command again. To start the servers with new "
+                + "Secrets, add -Secure or -Acl. To start them without ACLs, add -Insecure."
+        );
 }

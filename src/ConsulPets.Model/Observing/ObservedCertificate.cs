@@ -23,6 +23,9 @@ internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter
     /// <summary>Whether the Secret has a certificate that lasts longer, which the server has not loaded.</summary>
     public bool IsRenewed { get; init; }
 
+    /// <summary>Whether no CA of the set lasts longer, so that a new certificate would not either.</summary>
+    public bool EndsWithCA { get; init; }
+
     /// <summary>The tool that writes the Secret, for example cert-manager. Null if there is none.</summary>
     public string? Manager { get; init; }
 

@@ -111,8 +111,19 @@ internal static class CertificatePlanner
             ErrorId.CertificateExpired,
             $"The certificate of {expiredCertificate.Owner} has expired, so a server that restarts could not return.",
             DescribeManualRenewal(set.Workload, expiredCertificate)
-                ?? Advice.Run("To replace it", $"Update-ConsulServerCertificate {set.Workload.Name}")
+                ?? Advice.Run("To replace it", GetRenewalCommand(set.Workload, expiredCertificate))
         );
+    }
+
+    /// <summary>Returns the command that gives the servers a certificate that lasts longer.</summary>
+    public static ShellCommand GetRenewalCommand(ObservedWorkload workload, ObservedCertificate certificate)
+    {
+        if (certificate is { EndsWithCA: true, IsRenewed: false })
+        {
+            return $"Update-ConsulCA {workload.Name}";
+        }
+
+        return $"Update-ConsulServerCertificate {workload.Name}";
     }
 
     /// <summary>

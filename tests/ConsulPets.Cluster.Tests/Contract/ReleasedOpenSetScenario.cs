@@ -44,6 +44,7 @@ public sealed class ReleasedOpenSetScenario
                 .Output.Select(static check => check.Text("Detail"))
         );
 
+        SetMode.UseModuleDefault(shell);
         shell.Ok("New-ConsulPetSet consul @kube");
         shell.Ok("Resize-ConsulPetSet consul 4 -Force @kube");
         Assert.Empty(ns.ReplacedPods(before));

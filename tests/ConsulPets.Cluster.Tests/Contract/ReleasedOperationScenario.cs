@@ -37,6 +37,7 @@ public sealed class ReleasedOperationScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
         using Shell shell = ns.OperatorShell();
+        SetMode.UseModuleDefault(shell);
         var stored = new StoredSituation(version, name);
         stored.Load(ns);
         if (!NamesWithoutOperation.Contains(name))

@@ -79,6 +79,7 @@ public sealed class ReleasedSecureSetScenario
         using var ns = new TestNamespace(cluster, "released");
         using Shell shell = ns.OperatorShell();
         new StoredSituation("0.1", "secure").Load(ns);
+        shell.WaitUntilStable();
 
         shell.None($"Compare-ConsulPetSet consul @kube -Manifest '{Releases.PathOf("0.1", "secure.yaml")}'");
         shell.Ok("New-ConsulPetSet consul @kube -Secure -Label @{ team = 'shop'; version = 1.10; build = 007 }");

@@ -34,4 +34,29 @@ public sealed class AdoptedVersionScenario
             Assert.Equal("kept", ns.Consul("consul-0", "kv", "get", "story"));
         }
     }
+
+    [Scenario(ClusterKind.Real)]
+    public void Adoption_keeps_an_open_set_open_and_refuses_data_with_ACLs_whose_Secrets_are_lost(ClusterKind cluster)
+    {
+        const string Adopt = "-Replicas 1 -AdoptVolumes";
+        using var ns = new TestNamespace(cluster, "lost-secrets");
+        using Shell shell = ns.OperatorShell();
+        SetMode.UseModuleDefault(shell);
+        shell.Bootstrap("consul", "-Replicas 1 -Insecure");
+        ns.Api.PutKey("consul-0", "story");
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        shell.Bootstrap("consul", Adopt);
+        Assert.Equal(200, ns.Api.ConsulStatus("consul-0", "kv/story", string.Empty));
+
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        shell.Bootstrap("consul", $"{Adopt} -Acl");
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        ns.Api.Delete("secrets", "consul-server-secrets");
+        ns.Api.Delete("secrets", "consul-token");
+
+        Assert.Equal("LeftoverVolumes", shell.Run($"New-ConsulPetSet consul @kube -Image $image {Adopt}").ErrorId);
+        Assert.Empty(ns.Api.Names("statefulsets"));
+        shell.Bootstrap("consul", $"{Adopt} -Secure");
+        Assert.Equal("x", shell.One("Get-ConsulKey story consul @kube").Text("Value"));
+    }
 }

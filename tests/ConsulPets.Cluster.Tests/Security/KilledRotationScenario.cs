@@ -80,7 +80,7 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         Assert.All(after, certificate =>
         {
             Assert.Equal("True", certificate.Text("IsCurrent"));
-            Assert.InRange((int)certificate.Properties["DaysLeft"].Value, 700, 730);
+            Assert.InRange((int)certificate.Properties["DaysLeft"].Value, 3640, 3650);
             Assert.Contains("server.dc1.consul", (IList<string>)certificate.Properties["Names"].Value);
             Assert.DoesNotContain(
                 certificate.Text("SerialNumber"),

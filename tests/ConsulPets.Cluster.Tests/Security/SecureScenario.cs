@@ -111,6 +111,28 @@ public sealed class SecureScenario
         Assert.Equal("3", shell.One("Wait-ConsulPetSet consul @kube").Text("HealthyVoters"));
     }
 
+    [Scenario(ClusterKind.Sandbox)]
+    public void Certificate_that_ends_with_its_CA_fails_the_check_which_asks_for_a_new_CA(ClusterKind cluster)
+    {
+        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Certificates";
+        using var ns = new TestNamespace(cluster, "last-minute");
+        using Shell shell = ns.OperatorShell();
+        using var key = RSA.Create(2048);
+        DateTimeOffset end = DateTimeOffset.UtcNow.AddMinutes(1);
+        using X509Certificate2 ca = CaRequest("old", key).CreateSelfSigned(end.AddYears(-10), end);
+        File.WriteAllText(Path.Combine(ns.Folder, "ca.pem"), ca.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(ns.Folder, "ca.key"), key.ExportPkcs8PrivateKeyPem());
+        SetMode.UseModuleDefault(shell);
+
+        shell.Ok(
+            "New-ConsulPetSet consul @kube -Image $image -Replicas 1 "
+                + $"-CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key'"
+        );
+
+        Wait.Until(() => shell.One(Check).Text("Result") == "Failed", () => shell.Show(Check));
+        Assert.StartsWith("Update-ConsulCA consul", shell.One(Check).Text("Fix"), StringComparison.Ordinal);
+    }
+
     // A CA as a user brings it: self-signed, or intermediate of a company's root that nobody trusts here.
     private static void WriteCa(TestNamespace ns, string name, bool isIntermediate)
     {

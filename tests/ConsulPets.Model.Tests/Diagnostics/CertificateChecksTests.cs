@@ -42,16 +42,6 @@ public class CertificateChecksTests
         Assert.Equal(expected, verdict.Result);
     }
 
-    [Theory]
-    [InlineData(20, "Update-ConsulCA consul")]
-    [InlineData(900, "Update-ConsulServerCertificate consul")]
-    public void Certificate_that_ends_with_its_CA_needs_a_new_CA(int daysOfCA, string fix)
-    {
-        CheckInput input = CheckInput.Healthy().Tls(20, daysOfCA);
-
-        Assert.Equal(fix, input.Run().Single(static check => check.Name == "Certificates").Fix);
-    }
-
     [Fact]
     public void Certificate_that_expires_soon_is_not_called_expired()
     {

@@ -118,6 +118,10 @@ internal static class NewServerConfiguration
     public static bool HasJoinAddresses(string? settings) =>
         settings is not null && ServerConfigText.Parse(settings)["retry_join"] is not (null or JsonArray { Count: 0 });
 
+    /// <summary>Returns whether the user's settings turn on ACLs.</summary>
+    public static bool EnablesAcls(string? settings) =>
+        FindValue(ServerConfigText.Parse(settings ?? "{}"), "acl.enabled") == "true";
+
     /// <summary>Returns whether the user's settings connect the servers to those of another set.</summary>
     public static bool JoinsOtherServers(PetSetSpecification specification)
     {

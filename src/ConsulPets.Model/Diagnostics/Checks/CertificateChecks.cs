@@ -27,11 +27,6 @@ internal static class CertificateChecks
             .Except(certificates.Select(static certificate => certificate.Owner));
         CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates)
             .NameUnread("the certificate", unreadServers);
-        if (verdict.Fix is not null && EndsWithCA(subject, certificates))
-        {
-            verdict = verdict with { Fix = new Suggestion.Configure($"Update-ConsulCA {subject.Name}") };
-        }
-
         return WithRotation(
             verdict,
             subject.Surroundings.Rotations.Certificate,
@@ -40,21 +35,13 @@ internal static class CertificateChecks
         );
     }
 
-    // A new certificate from the same CA would not last longer.
-    private static bool EndsWithCA(CheckSubject subject, IReadOnlyList<ObservedCertificate> certificates)
-    {
-        DateTimeOffset earliestExpiry = certificates.Min(static certificate => certificate.NotAfter);
-        return subject.Surroundings.CACertificates.Shows(caCertificates =>
-            caCertificates.Count > 0 && caCertificates.All(ca => ca.NotAfter <= earliestExpiry)
-        );
-    }
-
     public static CheckVerdict CheckServerCertificates(
         PetSetObservation set,
         IReadOnlyList<ObservedCertificate> certificates
     )
     {
-        var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
+        ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
+        var fix = new Suggestion.Configure(CertificatePlanner.GetRenewalCommand(set.Workload, nextToExpire));
         CheckVerdict verdict = CheckExpiry(
             set.ObservedAt,
             certificates,
@@ -66,7 +53,6 @@ internal static class CertificateChecks
             return verdict;
         }
 
-        ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
         if (CertificatePlanner.DescribeManualRenewal(set.Workload, nextToExpire) is { } renewalAdvice)
         {
             return verdict with { Detail = $"{verdict.Detail} {renewalAdvice}", Fix = null };

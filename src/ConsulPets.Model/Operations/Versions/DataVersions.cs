@@ -12,6 +12,11 @@ internal sealed record DataVersions(IReadOnlyList<Version> All, Version? Last)
     /// </summary>
     public const string Unordered = "unordered";
 
+    private const string Acls = "acls";
+
+    /// <summary>Whether servers with ACLs have written the data.</summary>
+    public bool HasAcls { get; init; }
+
     public Version Newest => All.Max()!;
 
     /// <summary>Reads one list of words for each volume. Returns null if none has a version.</summary>
@@ -32,7 +37,10 @@ internal sealed record DataVersions(IReadOnlyList<Version> All, Version? Last)
 
         IEnumerable<DataVersions> unorderedVolumes = versionsByVolume.Where(static versions => versions.Last is null);
         bool isOrderUnknown = lastVersion is null || unorderedVolumes.Any(versions => versions.Newest > lastVersion);
-        return new DataVersions(allVersions, isOrderUnknown ? null : lastVersion);
+        return new DataVersions(allVersions, isOrderUnknown ? null : lastVersion)
+        {
+            HasAcls = versionsByVolume.Any(static versions => versions.HasAcls),
+        };
     }
 
     private static DataVersions ParseVolume(string output)
@@ -45,6 +53,9 @@ internal sealed record DataVersions(IReadOnlyList<Version> All, Version? Last)
                 .OfType<Version>(),
         ];
         bool isOrderUnknown = words.Contains(Unordered) && allVersions.Distinct().Count() > 1;
-        return new DataVersions(allVersions, isOrderUnknown ? null : allVersions.LastOrDefault());
+        return new DataVersions(allVersions, isOrderUnknown ? null : allVersions.LastOrDefault())
+        {
+            HasAcls = words.Contains(Acls),
+        };
     }
 }
