@@ -235,13 +235,16 @@ public class PetSetManifestTests
     {
         Assert.Contains(
             "'quantum_mode'",
-            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" }).Warnings),
+            Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" })),
             StringComparison.Ordinal
         );
         Assert.Empty(
-            PetSetManifest
-                .Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" })
-                .Warnings
+            PetSetManifest.Check(
+                Plain with
+                {
+                    ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""",
+                }
+            )
         );
     }
 

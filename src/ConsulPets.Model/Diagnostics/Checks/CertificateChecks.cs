@@ -6,6 +6,9 @@ internal static class CertificateChecks
 {
     public const string RotationPart = "whether a rotation is unfinished";
 
+    // A gate must fail while there is still time to renew a certificate.
+    private static readonly TimeSpan FailurePeriod = TimeSpan.FromDays(7);
+
     public static CheckVerdict CheckServerCertificates(CheckSubject subject) =>
         CheckIfReadable(
             subject,
@@ -37,7 +40,8 @@ internal static class CertificateChecks
         IReadOnlyList<ObservedCertificate> certificates
     )
     {
-        var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
+        ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
+        var fix = new Suggestion.Configure(CertificatePlanner.GetRenewalCommand(set.Workload, nextToExpire));
         CheckVerdict verdict = CheckExpiry(
             set.ObservedAt,
             certificates,
@@ -49,7 +53,6 @@ internal static class CertificateChecks
             return verdict;
         }
 
-        ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
         if (CertificatePlanner.DescribeManualRenewal(set.Workload, nextToExpire) is { } renewalAdvice)
         {
             return verdict with { Detail = $"{verdict.Detail} {renewalAdvice}", Fix = null };
@@ -165,7 +168,7 @@ internal static class CertificateChecks
         string[] expiringOwners =
         [
             .. certificates
-                .Where(certificate => certificate.NotAfter < now + ObservedCertificate.ExpiryWarningPeriod)
+                .Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
                 .Select(static certificate => certificate.Owner),
         ];
         string date = FormattableString.Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");
@@ -177,7 +180,10 @@ internal static class CertificateChecks
 
         if (earliestExpiry > now)
         {
-            return CheckVerdict.Warning($"{describe(expiringOwners)} expires on {date}.", fix, expiringOwners);
+            string notice = $"{describe(expiringOwners)} expires on {date}.";
+            return certificates.Any(certificate => certificate.IsNearEnd(now, FailurePeriod))
+                ? CheckVerdict.Failed(notice, fix, expiringOwners)
+                : CheckVerdict.Warning(notice, fix, expiringOwners);
         }
 
         ObservedCertificate[] validCertificates = [.. certificates.Where(certificate => certificate.NotAfter > now)];
