@@ -51,8 +51,12 @@ internal static class AccessNotes
 
         if (security.Acl)
         {
-            yield return "DNS queries have no token, so they find no service until you let the anonymous token "
-                + "read nodes and services.";
+            string application = set.Scope.FormatCommand(
+                $"New-ConsulToken app {set.Name} -ReadKey app/ -SecretNamespace {set.Namespace}"
+            );
+            string dns = set.Scope.FormatCommand($"New-ConsulToken dns {set.Name} -For Dns");
+            yield return $"To give an application a Secret with a token for its keys, run:\n  {application}";
+            yield return $"DNS queries find no service until you run:\n  {dns}";
         }
 
         SecurityFeature[] missingFeatures = GetMissingFeatures(specification);

@@ -9,7 +9,14 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class ClientAgentScenario
 {
     private const string Runbook = "connect-applications.md";
-    private static readonly string[] Steps = RunbookScenario.Blocks(Runbook);
+
+    // The first block is in TokenScenario. All Secrets go to the namespace of the test.
+    private static readonly string[] Steps =
+    [
+        .. RunbookScenario
+            .Blocks(Runbook)[1..]
+            .Select(static block => Regex.Replace(block, @"-SecretNamespace \S+", "-SecretNamespace $$namespace")),
+    ];
     private static readonly string[] Locks = ["vault/core/lock", "service/postgres/leader"];
 
     [Scenario(
@@ -33,8 +40,8 @@ public sealed class ClientAgentScenario
         StartAgents(ns, shell, Examples("yaml")[2]);
         Assert.Equal("keyring", ns.Api.Run(Agents(ns)[0], "ls", "/consul/gossip"));
         shell.Ok(Steps[3]);
-        vault.Start(WithAddress(ns, Examples("hcl")[0]), ns.Api.Secret("consul-vault", "token").Trim());
-        patroni.Start(WithAddress(ns, Examples("yaml")[3]), ns.Api.Secret("consul-patroni", "token").Trim());
+        vault.Start(WithAddress(ns, Examples("hcl")[0]), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
+        patroni.Start(WithAddress(ns, Examples("yaml")[3]), ns.Api.Secret("consul-patroni", "CONSUL_HTTP_TOKEN"));
         string[] holders = Holders(ns);
 
         shell.Ok(Steps[4]);
@@ -67,6 +74,28 @@ public sealed class ClientAgentScenario
         Assert.All(Agents(ns), agent => AssertConnected(ns, agent));
         AssertNewAgentJoins(ns);
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsVault = true, NeedsConsul = "1.12")]
+    public void Vault_keeps_its_lock_with_its_token_after_rotations_of_the_CA_and_the_management_token(
+        ClusterKind cluster
+    )
+    {
+        using var ns = new TestNamespace(cluster, "vault");
+        using Shell shell = Open(ns);
+        using var vault = new Vault();
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+        shell.Ok(Steps[0]);
+        StartAgents(ns, shell, Examples("yaml")[2]);
+        shell.Ok(Steps[3]);
+        vault.Start(WithAddress(ns, Examples("hcl")[0]), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
+
+        shell.Ok(Steps[2]);
+        shell.Ok("Update-ConsulManagementToken consul");
+
+        Assert.True(vault.StayedActive, vault.Log);
+        Assert.NotEmpty(ns.Api.GetConsul("consul-0", "catalog/service/vault").EnumerateArray());
+        Assert.All(Agents(ns), agent => AssertConnected(ns, agent));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsVault = true)]
@@ -123,10 +152,16 @@ public sealed class ClientAgentScenario
         using Shell shell = Open(ns);
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
-        shell.Ok(Steps[0][Steps[0].IndexOf('\n', StringComparison.Ordinal)..]);
+        shell.Ok(Steps[0]);
         IssueCertificate(ns, "ca");
+        const string Items = "[{ key: agent.crt, path: agent.crt }, { key: agent.key, path: agent.key }]";
         const string Own = "cert_file = \"/consul/config/agent.crt\", key_file = \"/consul/config/agent.key\", ca_file";
         string manifest = Examples("yaml")[2]
+            .Replace(
+                "sources: [",
+                "sources: [{ secret: { name: consul-agent, items: " + Items + " } }, ",
+                StringComparison.Ordinal
+            )
             .Replace("{ tls = true }", "{ tls = false }", StringComparison.Ordinal)
             .Replace("auto_reload_config = true", string.Empty, StringComparison.Ordinal)
             .Replace("consul agent", "consul agent -https-port=8501", StringComparison.Ordinal);
@@ -152,6 +187,7 @@ public sealed class ClientAgentScenario
             "PSDefaultParameterValues",
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
         );
+        shell.Set("namespace", ns.Name);
         shell.Set("admin", (string[])["--kubeconfig", ns.Cluster.AdminKubeConfig, "-n", ns.Name]);
 
         // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.

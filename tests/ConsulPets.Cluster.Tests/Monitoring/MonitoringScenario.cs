@@ -142,14 +142,12 @@ public sealed class MonitoringScenario
 
     private static string CreateToken(TestNamespace ns, Shell shell, string set)
     {
-        // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.
-        shell.Ok("function global:Out-String { process { $_ } }");
         shell.Ok(
             Step(1)
+                .Replace("-SecretNamespace consul", $"-SecretNamespace {ns.Name}", StringComparison.Ordinal)
                 .Replace(" consul ", $" {set} ", StringComparison.Ordinal)
-                .Replace("kubectl", $"kubectl --kubeconfig '{ns.KubeConfig}'", StringComparison.Ordinal)
         );
-        return ns.Api.Secret("consul-metrics", "token").Trim();
+        return ns.Api.Secret("consul-metrics", "CONSUL_HTTP_TOKEN");
     }
 
     private static void WhileFrozen(TestNamespace ns, int ordinal, Action work) =>

@@ -221,7 +221,10 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Protect-ConsulPetSet consul @kube");
         Ok(owner, "Update-ConsulGossipKey consul @kube");
         Assert.Equal("True", One(owner, "Update-ConsulServerCertificate consul @kube -PassThru").Text("IsCurrent"));
+        Ok(owner, $"New-ConsulToken shop consul @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
         Ok(owner, "Update-ConsulCA consul @kube");
+        Ok(owner, "Get-ConsulToken shop consul @kube | Remove-ConsulToken");
+        Ok(owner, "Update-ConsulManagementToken consul @kube");
         Ok(owner, "Disconnect-ConsulPetSet -All");
         Ok(reader, "Disconnect-ConsulPetSet -All");
         Ok(owner, "Remove-ConsulPetSet consul @kube -Wait");

@@ -92,6 +92,7 @@ public sealed partial class SecretSearch(ClusterApi api)
             _ when entry.StartsWith('{') => JsonStrings().Matches(entry).Select(static match => match.Groups[1].Value),
             _ when entry.Contains("PRIVATE KEY", StringComparison.Ordinal) => entry.Split('\n')[1..3],
             _ when entry.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal) => [],
+            _ when entry.Contains(".svc:", StringComparison.Ordinal) => [],
             _ => [entry],
         };
         return values

@@ -49,6 +49,8 @@ public static class HazardTable
         "Invoke-ConsulApi",
         "Set-ConsulKey",
         "Remove-ConsulKey",
+        "New-ConsulToken",
+        "Remove-ConsulToken",
     ];
 
     private static readonly Unaffected Files = new(
@@ -57,6 +59,11 @@ public static class HazardTable
         "Save-ConsulDiagnostic",
         "Export-ConsulPetSet",
         "Export-ConsulReport"
+    );
+
+    private static readonly Unaffected RotateToken = new(
+        "It restarts servers as Restart-ConsulPetSet does. For shared and managed tokens, see ManagementTokenScenario.",
+        "Update-ConsulManagementToken"
     );
 
     private static readonly Unaffected NoRestart = new(
@@ -86,6 +93,7 @@ public static class HazardTable
                 [.. Rotations, Remove]
             ),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -106,6 +114,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -122,6 +131,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -136,6 +146,7 @@ public static class HazardTable
                 [.. Restarts, .. Rotations, Resize, Suspend, Resume, Adopt, Repair, Remove]
             ),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -152,6 +163,7 @@ public static class HazardTable
             ),
             new Unaffected("Consul rejects a reload of such files, and keeps running.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -173,6 +185,7 @@ public static class HazardTable
                 [.. Requests, Repair, Restore]
             ),
             new Unaffected("They change only objects of their own set, and no server.", [.. Backups, Import]),
+            RotateToken,
             Files
         ),
         new(
@@ -194,6 +207,7 @@ public static class HazardTable
             new Unaffected("They only bring a datacenter back.", Resume, Adopt, Repair),
             new Unaffected("It refuses the snapshot of another datacenter, federated or not.", Restore),
             new Unaffected("They concern only their own datacenter.", [.. Backups, .. Requests, Import]),
+            RotateToken,
             Files
         ),
         new(
@@ -221,6 +235,7 @@ public static class HazardTable
                 "They depend on the controller of their CronJob, and not on that of the set. See GitOpsTests.",
                 Backups
             ),
+            RotateToken,
             Files
         ),
         new(
@@ -238,6 +253,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -270,6 +286,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -303,6 +320,7 @@ public static class HazardTable
             ),
             new Unaffected("They do not depend on the Pod template or the size.", [.. Requests, Restore]),
             new Unaffected("They change only the backups.", Backups),
+            RotateToken,
             Files
         ),
         new(
@@ -333,6 +351,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -360,6 +379,7 @@ public static class HazardTable
             ),
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
+            RotateToken,
             Files
         ),
         new(
@@ -378,6 +398,7 @@ public static class HazardTable
                 Repair
             ),
             NoRestart,
+            RotateToken,
             Files
         ),
     ];

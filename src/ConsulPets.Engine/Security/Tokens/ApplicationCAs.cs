@@ -74,6 +74,21 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
     private static Dictionary<string, string?> CreateEntries(string certificates) =>
         new() { [TokenNames.CAEntry] = certificates };
 
+    // A Pod that takes only the token from the Secret, such as a client agent, does not count.
+    private static bool UsesCertificates(JsonElement pod, string secret)
+    {
+        IEnumerable<string> mountedSecrets =
+            from volume in pod.Items("spec", "volumes")
+            from source in volume.Items("projected", "sources").DefaultIfEmpty(volume)
+            select source.TextOrNull("secret", "secretName") ?? source.Text("secret", "name");
+        IEnumerable<string> secretsInVariables =
+            from container in pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"))
+            from variable in container.Items("env")
+            where variable.Text("valueFrom", "secretKeyRef", "key") == TokenNames.CAEntry
+            select variable.Text("valueFrom", "secretKeyRef", "name");
+        return mountedSecrets.Concat(secretsInVariables).Contains(secret);
+    }
+
     // The user's own token can lack the permission, but whoever can read the key of the CA can read the set's token.
     private async Task<AclPolicy[]> ListPoliciesAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
@@ -132,11 +147,7 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot find the Pods that use {secret.Path}", () =>
             cluster.Api.ListAsync(KubernetesResource.Pods, secret.Namespace, null, null, cancellationToken)
         );
-        bool isUsed =
-            pods is null
-            || pods.Any(pod =>
-                pod.Find("spec")!.Value.GetRawText().Contains($"\"{secret.Name}\"", StringComparison.Ordinal)
-            );
+        bool isUsed = pods is null || pods.Any(pod => UsesCertificates(pod, secret.Name));
         copies[secret.Path] = (secret, new ApplicationCA(secret.Path, canWrite, isUsed));
     }
 }

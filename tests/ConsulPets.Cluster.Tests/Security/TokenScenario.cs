@@ -1,0 +1,251 @@
+using System.Management.Automation;
+using System.Net;
+using System.Security;
+using System.Text.Json;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Tokens for applications and people, from their creation to their removal.</summary>
+public sealed class TokenScenario
+{
+    private const string OneServer = $"-Replicas 1 -Secure {ShortTimers}";
+    private const string TokenEntry = "CONSUL_HTTP_TOKEN";
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Pod_with_the_printed_lines_reads_only_its_keys_also_after_a_rotation_of_the_CA(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "tokens");
+        using var shop = new TestNamespace(cluster, "shop");
+        using Shell shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
+        using Shell operatorShell = ns.OperatorShell();
+        shell.Ok($"$global:kube.Namespace = '{ns.Name}'");
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("Set-ConsulKey shop/color blue @kube; Set-ConsulKey shopping/card 4111 @kube");
+        string command = RunbookScenario.Blocks("connect-applications.md")[0].Trim();
+        string printed = shell.Show(
+            $"$null = {command.Replace("Namespace shop", $"Namespace {shop.Name}", StringComparison.Ordinal)} @kube"
+        );
+
+        StartApplication(shop, "first", printed);
+        AssertReadsOnlyItsKeys(shop, "first");
+
+        // The operator has no rights in the namespace of the application.
+        ShellResult unreachable = operatorShell.Run("Update-ConsulCA consul @kube");
+        Assert.Equal("CAHasClients", unreachable.ErrorId);
+        Assert.Contains($"{shop.Name}/consul-shop", $"{unreachable.Errors[0]}", StringComparison.Ordinal);
+        Assert.Equal("CAHasClients", shell.Run("Update-ConsulCA consul @kube").ErrorId);
+        Assert.Matches("(?s)restart the Pods.*/consul-shop", shell.Show("Update-ConsulCA consul @kube -TrustOnly"));
+        StartApplication(shop, "second", printed);
+        shell.Ok("Update-ConsulCA consul @kube");
+
+        AssertReadsOnlyItsKeys(shop, "second");
+        Assert.Equal(ns.Api.Secret("consul-ca", "ca.crt").Trim(), shop.Api.Secret("consul-shop", "ca.crt").Trim());
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Repeated_command_changes_only_the_difference_and_never_revives_a_token(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "repeat");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("Set-ConsulKey shop/a 1 @kube; Set-ConsulKey other 2 @kube");
+        string command = $"New-ConsulToken shop @kube -SecretNamespace {ns.Name} -Verbose";
+        string accessor = shell.One($"{command} -ReadKey shop/").Text("AccessorId");
+        string first = ns.Api.Secret("consul-shop", TokenEntry);
+
+        Assert.DoesNotContain("written:", shell.Show($"{command} -ReadKey shop/"), StringComparison.Ordinal);
+        Assert.Matches("- key_prefix \"shop/\".*\n\\+ key \"other\"", shell.Show($"{command} -ReadKey other"));
+        Assert.Equal((403, 200), (Status(ns, "kv/shop/a", first), Status(ns, "kv/other", first)));
+
+        shell.Ok($"Invoke-ConsulApi acl/token/{accessor} consul @kube -Method Delete");
+        shell.Ok($"{command} -ReadKey other");
+        string second = ns.Api.Secret("consul-shop", TokenEntry);
+        Assert.Equal((403, 200), (Status(ns, "kv/other", first), Status(ns, "kv/other", second)));
+
+        Assert.NotEmpty(shell.One($"{command} -ReadKey other -ExpiresIn 1h").Text("Expires"));
+        string third = ns.Api.Secret("consul-shop", TokenEntry);
+        Assert.Equal((403, 200), (Status(ns, "kv/other", second), Status(ns, "kv/other", third)));
+
+        shell.Ok("Remove-ConsulToken shop @kube");
+        Assert.Equal(403, Status(ns, "kv/other", third));
+        Assert.DoesNotContain("consul-shop", ns.Api.Names("secrets"));
+        Assert.DoesNotContain(
+            "consulpets-",
+            ns.Api.GetConsul("consul-0", "acl/policies").GetRawText(),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("TokenNotFound", shell.Run("Remove-ConsulToken shop @kube").ErrorId);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Commands_leave_alone_what_others_have_created_or_the_servers_need(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "others");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        ns.Api.PutConsul("consul-0", "acl/policy", """{"Name":"consulpets-taken","Rules":"operator = \"read\""}""");
+        string created = ns.Api.PutConsul(
+            "consul-0",
+            "acl/token",
+            """{"Description":"By hand","Policies":[{"Name":"consulpets-taken"}]}"""
+        );
+        string secret = JsonDocument.Parse(created).RootElement.At("SecretID").GetString()!;
+
+        Assert.Equal("TokenNotManaged", shell.Run("New-ConsulToken taken @kube -ReadKey a").ErrorId);
+        Assert.Equal(
+            "SecretNotManaged",
+            shell.Run($"New-ConsulToken token @kube -ReadKey a -SecretNamespace {ns.Name}").ErrorId
+        );
+        Assert.Equal("InvalidArgument", shell.Run("New-ConsulToken broken @kube -Rules 'key {'").ErrorId);
+        Assert.Equal(
+            "TokenInUse",
+            shell.Run("Get-ConsulToken @kube | Where-Object Secret | Remove-ConsulToken").ErrorId
+        );
+        Assert.Equal("TokenInUse", shell.Run("Remove-ConsulToken 'Anonymous Token' @kube").ErrorId);
+        Assert.Equal("operator = \"read\"", shell.One("Get-ConsulToken 'By hand' @kube").Text("Allows"));
+        Assert.Equal(3, shell.Ok("Get-ConsulToken @kube").Output.Count);
+        Assert.DoesNotContain(secret, shell.Show("Invoke-ConsulApi acl/tokens consul @kube"), StringComparison.Ordinal);
+
+        shell.Ok("Remove-ConsulToken 'By hand' @kube");
+        shell.Set("deleted", secret);
+        PSObject set = shell.One("Get-ConsulPetSet consul @kube -Token $deleted");
+        Assert.Equal("NoAccess", set.Text("Status"));
+        Assert.Contains("was deleted", set.Text("Message"), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Odd_name_allows_only_the_key_with_that_name(ClusterKind cluster)
+    {
+        const string Name = "é ${a\" { policy = \"write\" } key_prefix \"\\";
+        using var ns = new TestNamespace(cluster, "odd");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Set("name", Name);
+        shell.Ok("Set-ConsulKey $name 1 @kube; Set-ConsulKey other 2 @kube");
+
+        string secret = GetSecret(shell.One("New-ConsulToken odd @kube -ReadKey $name"));
+
+        Assert.Equal(200, Status(ns, $"kv/{Uri.EscapeDataString(Name)}", secret));
+        Assert.Equal(403, Status(ns, "kv/other", secret));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Killed_commands_continue(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "killedtoken");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        string command = $"New-ConsulToken shop -ReadKey shop/ -SecretNamespace {ns.Name}";
+
+        Assert.Equal(["Policy", "Token", "Secret"], KilledProcess.RunToEnd(ns, command, "none"));
+        Assert.Single(shell.Ok("Get-ConsulToken shop @kube").Output);
+        Assert.Equal(404, Status(ns, "kv/shop/a", ns.Api.Secret("consul-shop", TokenEntry)));
+        Assert.Equal(["Revoke", "Secret", "Policy"], KilledProcess.RunToEnd(ns, "Remove-ConsulToken shop", "Policy"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void UI_puts_a_token_that_only_reads_and_expires_on_the_clipboard(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "login");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+
+        UserScript.Run(
+            ns,
+            """
+            Set-Content wl-copy "#!/bin/sh`ncat > clipboard"
+            chmod +x wl-copy
+            $env:PATH = "${PWD}:$env:PATH"
+            $null = Show-ConsulUI consul
+            """
+        );
+
+        string secret = File.ReadAllText(Path.Combine(ns.Folder, "clipboard"));
+        Assert.Equal((404, 403), (Status(ns, "kv/a", secret), Status(ns, "acl/tokens", secret)));
+        Assert.NotEmpty(shell.One("Get-ConsulToken show-consul-ui @kube").Text("Expires"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.17")]
+    public void DNS_answers_after_a_restart_and_on_a_new_volume_and_the_catalog_stays_closed(ClusterKind cluster)
+    {
+        const string Command = "New-ConsulToken dns @kube -For Dns";
+        using var ns = new TestNamespace(cluster, "dnstoken");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+
+        shell.One(Command);
+        shell.Ok("Reset-ConsulPet consul-1 @kube; Restart-ConsulPetSet consul @kube");
+
+        Assert.Contains("already answer", shell.Show(Command), StringComparison.Ordinal);
+        Assert.All(["consul-0", "consul-1", "consul-2"], pod =>
+            Assert.Contains("consul.service.consul", LookUp(ns, pod), StringComparison.Ordinal)
+        );
+        Assert.Equal("[]", ns.Api.Run("consul-0", "curl", "-sk", "https://localhost:8501/v1/catalog/nodes").Trim());
+        Assert.True(shell.PassesQuietly());
+
+        shell.Ok("Remove-ConsulToken dns @kube");
+        Assert.DoesNotContain("dns", ns.Api.Secret("consul-server-secrets", "secrets.json"), StringComparison.Ordinal);
+        Assert.Contains("create the token", shell.Show($"{Command} -WhatIf"), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
+    public void Servers_of_the_chart_answer_DNS_and_only_an_old_Consul_needs_a_question(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "dnschart");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: true).Install(shell);
+        bool hasDnsToken = ns
+            .Api.GetConsul(HelmRelease.Servers[0], "agent/self")
+            .GetRawText()
+            .Contains("ACLDNSToken", StringComparison.Ordinal);
+
+        shell.One("New-ConsulToken dns @kube -For Dns");
+
+        Assert.Equal(hasDnsToken ? 0 : 1, shell.Host.Questions.Count);
+        Assert.Contains("consul.service.consul", LookUp(ns, HelmRelease.Servers[1]), StringComparison.Ordinal);
+        shell.Ok("Remove-ConsulToken dns @kube");
+        Assert.Equal(string.Empty, shell.One("Get-ConsulToken 'Anonymous Token' @kube").Text("Allows"));
+    }
+
+    private static string GetSecret(PSObject token) =>
+        new NetworkCredential(null, (SecureString)token.Properties["Token"].Value).Password;
+
+    private static int Status(TestNamespace ns, string path, string token) =>
+        ns.Api.ConsulStatus("consul-0", path, token);
+
+    private static string LookUp(TestNamespace ns, string pod) =>
+        ns.Api.Run(pod, "sh", "-c", "nslookup -type=a consul.service.consul 127.0.0.1:8600 | grep ^Name");
+
+    private static void StartApplication(TestNamespace shop, string name, string printed)
+    {
+        string lines = printed[printed.IndexOf("containers:", StringComparison.Ordinal)..]
+            .TrimEnd()
+            .Replace(
+                "- name: app",
+                $"- name: app\n    image: {shop.Cluster.ConsulImage}\n    command: [sleep, '600']",
+                StringComparison.Ordinal
+            )
+            .Replace("\n", "\n  ", StringComparison.Ordinal);
+        shop.Api.Create(
+            $"apiVersion: v1\nkind: Pod\nmetadata: {{ name: {name} }}\nspec:\n  terminationGracePeriodSeconds: 0\n  {lines}"
+        );
+        Wait.Until(() => ClientAgentScenario.IsReady(shop.Api.Get("pods", name)), "the application does not start");
+    }
+
+    private static void AssertReadsOnlyItsKeys(TestNamespace shop, string pod)
+    {
+        const string Script = "consul kv get shop/color 2>&1; consul kv get shopping/card 2>&1; true";
+        string output = string.Empty;
+
+        // The Service gets its endpoints a moment after the server is ready.
+        Wait.Until(
+            () => (output = shop.Api.Run(pod, "sh", "-c", Script)).StartsWith("blue", StringComparison.Ordinal),
+            () => output
+        );
+        Assert.Contains("403", output, StringComparison.Ordinal);
+    }
+}
