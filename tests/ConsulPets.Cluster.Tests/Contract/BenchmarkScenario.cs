@@ -13,6 +13,16 @@ public sealed class BenchmarkScenario
         Assert.Matches(@"(?s)100 keys: \d+ ms.*1000 rows.*during a restart.*snapshot of 1 MB.*\d+ services", result);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsulCommand = true)]
+    public void Benchmark_of_tokens_runs(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "benchtokens");
+
+        string result = Run(ns, $"tokens.ps1 -Image {ns.Cluster.ConsulImage} -Count 100 -Runs 1");
+
+        Assert.Matches(@"(?s)100 tokens: \d+ ms.*\d+ MB", result);
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     public void Benchmark_of_rollouts_runs(ClusterKind cluster)
     {

@@ -54,7 +54,7 @@ internal sealed partial class Prometheus : IDisposable
                 .Replace("regex: https", "regex: http", StringComparison.Ordinal);
         }
         Write("ca.crt", credentials?.CA);
-        Write("token", credentials?.Token);
+        Write("CONSUL_HTTP_TOKEN", credentials?.Token);
         Write(
             "quick.yaml",
             AlertDelayPattern()

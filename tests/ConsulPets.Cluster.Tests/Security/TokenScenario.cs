@@ -11,7 +11,7 @@ public sealed class TokenScenario
     private const string OneServer = $"-Replicas 1 -Secure {ShortTimers}";
     private const string TokenEntry = "CONSUL_HTTP_TOKEN";
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Pod_with_the_printed_lines_reads_only_its_keys_also_after_a_rotation_of_the_CA(ClusterKind cluster)
     {
@@ -24,7 +24,7 @@ public sealed class TokenScenario
         shell.Ok("Set-ConsulKey shop/color blue @kube; Set-ConsulKey shopping/card 4111 @kube");
         string command = RunbookScenario.Blocks("connect-applications.md")[0].Trim();
         string printed = shell.Show(
-            $"$null = {command.Replace("Namespace shop", $"Namespace {shop.Name}", StringComparison.Ordinal)} @kube"
+            $"{command.Replace("Namespace shop", $"Namespace {shop.Name}", StringComparison.Ordinal)} @kube"
         );
 
         StartApplication(shop, "first", printed);
@@ -134,6 +134,22 @@ public sealed class TokenScenario
     }
 
     [Scenario(ClusterKind.Sandbox)]
+    public void Help_shows_the_policy_of_each_purpose(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "purposes");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        string help = File.ReadAllText(Repository.PathOf("docs", "cmdlets", "New-ConsulToken.md"));
+
+        Assert.All(["reader", "agents", "dns", "metrics"], purpose =>
+        {
+            shell.Ok($"New-ConsulToken {purpose} @kube -For {purpose} -Confirm:$false");
+            JsonElement rules = ns.Api.GetConsul("consul-0", $"acl/policy/name/consulpets-{purpose}").At("Rules");
+            Assert.Contains($"```hcl\n{rules}\n```", help, StringComparison.Ordinal);
+        });
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
     public void Killed_commands_continue(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "killedtoken");
@@ -157,7 +173,7 @@ public sealed class TokenScenario
         UserScript.Run(
             ns,
             """
-            Set-Content wl-copy "#!/bin/sh`ncat > clipboard"
+            Set-Content wl-copy "#!/bin/sh`ncat > $PWD/clipboard"
             chmod +x wl-copy
             $env:PATH = "${PWD}:$env:PATH"
             $null = Show-ConsulUI consul
@@ -223,16 +239,15 @@ public sealed class TokenScenario
     private static void StartApplication(TestNamespace shop, string name, string printed)
     {
         string lines = printed[printed.IndexOf("containers:", StringComparison.Ordinal)..]
-            .TrimEnd()
+            .Split("\n\n")[0]
             .Replace(
                 "- name: app",
                 $"- name: app\n    image: {shop.Cluster.ConsulImage}\n    command: [sleep, '600']",
                 StringComparison.Ordinal
             )
             .Replace("\n", "\n  ", StringComparison.Ordinal);
-        shop.Api.Create(
-            $"apiVersion: v1\nkind: Pod\nmetadata: {{ name: {name} }}\nspec:\n  terminationGracePeriodSeconds: 0\n  {lines}"
-        );
+        string head = $"apiVersion: v1\nkind: Pod\nmetadata: {{ name: {name} }}\nspec:";
+        new Kubectl(shop).Run("create -f -", $"{head}\n  terminationGracePeriodSeconds: 0\n  {lines}");
         Wait.Until(() => ClientAgentScenario.IsReady(shop.Api.Get("pods", name)), "the application does not start");
     }
 

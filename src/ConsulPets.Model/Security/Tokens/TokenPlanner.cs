@@ -185,6 +185,13 @@ internal static class TokenPlanner
             lines.Add("It has a new secret. Restart the programs that have an earlier one.");
         }
 
+        if (request.NeedsAgent && plan.Existing.Policy?.Rules != plan.Rules)
+        {
+            lines.Add(
+                "Locks and services need a client agent. See docs/runbooks/connect-applications.md in the module folder."
+            );
+        }
+
         if (request.SecretNamespaces.Count == 0)
         {
             lines.Add("The property Token of the result has its secret. To get the secret again, repeat the command.");
@@ -193,13 +200,6 @@ internal static class TokenPlanner
         {
             lines.Add("To use it, add these lines to the specification of a Pod:");
             lines.Add(FormatPodYaml(request.Name, hasCA));
-        }
-
-        if (request.NeedsAgent && plan.Existing.Policy?.Rules != plan.Rules)
-        {
-            lines.Add(
-                "Locks and services need a client agent. See docs/runbooks/connect-applications.md in the module folder."
-            );
         }
 
         return lines;
