@@ -6,7 +6,7 @@
 # The objects of Argo CD and Flux are usually in another namespace: see docs/runbooks/gitops.md.
 #
 # The role can read all Secrets of its namespaces, because Kubernetes cannot limit a permission to a pattern of names. An account that can use pods/proxy
-# or pods/portforward can send any request to Consul. To protect Consul, create the servers with New-ConsulPetSet -Secure.
+# or pods/portforward can send any request to Consul. Only ACLs protect Consul from such an account.
 # The verb list for Secrets is only needed to compare a set with the values of its Helm release.
 #
 # Enable-ConsulBackup, Test-ConsulSnapshot, Test-ConsulUpgrade, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in

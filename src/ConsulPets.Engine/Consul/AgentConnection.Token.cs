@@ -15,7 +15,7 @@ internal sealed partial class AgentConnection
     public AgentConnection WithToken(string otherToken) =>
         new(name, route, getClient, otherToken) { OnRequest = OnRequest, OmitsPassword = OmitsPassword };
 
-    /// <summary>Returns a connection with another token, unless this one reads its token from the set's Secret.</summary>
+    /// <summary>Returns a connection with another token, unless this one uses the set's Secret.</summary>
     public AgentConnection ReplaceSpecifiedToken(string newToken) => token is null ? this : WithToken(newToken);
 
     private async Task<string?> GetTokenAsync(CancellationToken cancellationToken)

@@ -46,7 +46,7 @@ internal sealed partial class ConsulClient
     }
 
     /// <param name="filter">A query such as <c>policy=ID</c>. Empty for all tokens.</param>
-    /// <returns>The tokens, and the time on the server. The list has their secrets too, which are never parsed.</returns>
+    /// <returns>The tokens, and the time on the server. The secrets in the list are never parsed.</returns>
     public async Task<(IReadOnlyList<AclToken> Tokens, DateTimeOffset Now)> ReadTokensAsync(
         string filter,
         bool stale,

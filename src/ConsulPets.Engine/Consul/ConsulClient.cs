@@ -333,7 +333,8 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             {
                 throw new ConsulPetsException(
                     ErrorId.ConsulPermissionDenied,
-                    $"Consul on '{Name}' does not know the token. It was deleted, has expired, or is for another cluster.",
+                    $"Consul on '{Name}' does not know the token. "
+                        + "It was deleted, has expired, or is for another cluster.",
                     "Use -Token to specify a valid ACL token, or create one with New-ConsulToken.",
                     Name
                 );

@@ -55,8 +55,9 @@ internal static class AccessNotes
                 $"New-ConsulToken app {set.Name} -ReadKey app/ -SecretNamespace {set.Namespace}"
             );
             string dns = set.Scope.FormatCommand($"New-ConsulToken dns {set.Name} -For Dns");
-            yield return $"To give an application a Secret with a token for its keys, run:\n  {application}";
-            yield return $"DNS queries find no service until you run:\n  {dns}";
+            yield return "To give an application a token for its keys, replace 'app' with its name, and run:"
+                + $"\n  {application}";
+            yield return $"DNS needs a token too. To make sure that it answers, run:\n  {dns}";
         }
 
         SecurityFeature[] missingFeatures = GetMissingFeatures(specification);

@@ -50,6 +50,20 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             );
         }
 
+        string? dnsToken = await cluster.TryAsync("cannot read the settings", () =>
+            new PetSetCredentials(cluster.Api, workload).FindDnsTokenAsync(cancellationToken)
+        );
+        string? dnsAccessor = dnsToken is null
+            ? null
+            : await cluster.TryAsync("cannot check the token for DNS", () =>
+                leader.FindAccessorAsync(dnsToken, cancellationToken)
+            );
+        if (dnsAccessor is "")
+        {
+            string command = workload.Scope.FormatCommand($"New-ConsulToken dns {workload.Name} -For Dns");
+            notes.Add($"The snapshot lacks the token for DNS, so DNS queries fail until you run: {command}");
+        }
+
         // A run that finishes a restore does not know the previous tokens. The servers themselves can use the token of
         // the Secret.
         bool isSecretChecked = secretAccessor is not null || workload.Credentials.Token is null;
@@ -64,7 +78,7 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
         ];
         if (restoredAccessors.Length > 0 && !knowsPreviousTokens)
         {
-            string listCommand = workload.Scope.FormatCommand($"Invoke-ConsulApi acl/tokens {workload.Name}");
+            string listCommand = workload.Scope.FormatCommand($"Get-ConsulToken -PetSet {workload.Name}");
             notes.Add(
                 "All management tokens in the snapshot are valid, including the tokens of a lost cluster. "
                     + $"To review the tokens, run: {listCommand}"
@@ -75,13 +89,11 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
             string pronoun = restoredAccessors.Length == 1 ? "it" : "them";
             notes.Add(
                 $"The snapshot has brought back {Phrases.Count(restoredAccessors.Length, "management token")} with all "
-                    + "permissions, for example the token of a lost cluster. "
-                    + $"To delete {pronoun} when nothing needs {pronoun} anymore, run:"
+                    + "permissions, for example a replaced token or that of a lost cluster. "
+                    + $"Unless an application needs {pronoun}, revoke {pronoun} now:"
             );
             notes.AddRange(
-                restoredAccessors.Select(id =>
-                    workload.Scope.FormatCommand($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")
-                )
+                restoredAccessors.Select(id => workload.Scope.FormatCommand($"Remove-ConsulToken {id} {workload.Name}"))
             );
         }
 

@@ -31,7 +31,7 @@ internal static class CAOutline
 
         string[] secrets =
         [
-            .. observation.Applications.Where(static copy => copy.CanWrite).Select(static copy => copy.Secret),
+            .. observation.Applications.Where(static copy => copy.CanWrite).Select(static copy => copy.Secret.Path),
         ];
         if (secrets.Length > 0)
         {

@@ -180,11 +180,18 @@ internal static class CAPlanner
             { } copy
         )
         {
-            return new(CARotationStep.Share, copy.Secret);
+            return new(CARotationStep.Share, copy.Secret.Path);
         }
 
         if (!rotation.NewCAIsIssuer)
         {
+            DateTimeOffset now = observation.Set.ObservedAt;
+            ApplicationCA? lateCopy = observation.Applications.FirstOrDefault(copy => copy.IsBeingDelivered(now));
+            if (lateCopy is not null && !trustOnly && !observation.IsExpired)
+            {
+                return new(WaitReason: $"Kubernetes is giving the new CA to the Pods that use {lateCopy.Secret.Path}");
+            }
+
             CARotationStep? nextStep = trustOnly ? null : CARotationStep.Promote;
             return ReloadServers(observation, [rotation.Previous, rotation.Next], nextStep);
         }
@@ -292,7 +299,7 @@ internal static class CAPlanner
         IEnumerable<string> applications =
             from copy in observation.Applications
             where !observation.IsExpired && (copy.IsUsed || !copy.CanWrite)
-            select $"the users of {copy.Secret}";
+            select $"the users of {copy.Secret.Path}";
         string[] clients = [.. applications, .. GetClientNames(observation)];
         if (clients.Length == 0)
         {

@@ -12,13 +12,6 @@ internal sealed record UnfinishedRotations
     /// purpose.
     /// </summary>
     public Result<ObservedRotation> CA { get; init; } = new(ObservedFailure.NotApplicable);
-
-    public Result<ObservedManagementToken> ManagementToken { get; init; } = new(ObservedFailure.NotApplicable);
 }
 
 internal sealed record ObservedRotation(bool IsUnfinished);
-
-/// <param name="CanReviveOtherToken">
-/// Whether the settings of the servers have a management token that somebody has replaced or deleted.
-/// </param>
-internal sealed record ObservedManagementToken(bool IsRotating, bool CanReviveOtherToken);

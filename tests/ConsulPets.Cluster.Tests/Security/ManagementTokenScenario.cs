@@ -76,6 +76,23 @@ public sealed class ManagementTokenScenario
         Assert.Single(shell.Ok("Get-ConsulToken @kube | Where-Object Allows -Contains everything").Output);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Disabled_token_cannot_be_removed_before_the_rotation_is_finished(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "disabled");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        string previous = ns.Api.ConsulToken("consul")!;
+        string accessor = KilledProcess.Run(ns, Rotate, ["Save", "Create", "Store", "Settings", "Reload"])!.Split(' ')[
+            1
+        ];
+
+        Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "acl/tokens", previous));
+        Assert.Equal("TokenInUse", shell.Run($"Remove-ConsulToken {accessor} @kube").ErrorId);
+        Assert.Equal("Warning", CheckProtection(shell).Text("Result"));
+        Assert.Contains("has not changed", shell.Show($"{Rotate} @kube"), StringComparison.Ordinal);
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
     public void Servers_of_the_chart_get_the_new_token_on_their_volumes(ClusterKind cluster)
     {

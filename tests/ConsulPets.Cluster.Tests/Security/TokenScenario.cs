@@ -28,6 +28,7 @@ public sealed class TokenScenario
         );
 
         StartApplication(shop, "first", printed);
+        DateTimeOffset started = DateTimeOffset.UtcNow;
         AssertReadsOnlyItsKeys(shop, "first");
 
         // The operator has no rights in the namespace of the application.
@@ -35,7 +36,14 @@ public sealed class TokenScenario
         Assert.Equal("CAHasClients", unreachable.ErrorId);
         Assert.Contains($"{shop.Name}/consul-shop", $"{unreachable.Errors[0]}", StringComparison.Ordinal);
         Assert.Equal("CAHasClients", shell.Run("Update-ConsulCA consul @kube").ErrorId);
+        Wait.Until(() => DateTimeOffset.UtcNow - started > TimeSpan.FromSeconds(1), "the Pod does not age");
         Assert.Matches("(?s)restart the Pods.*/consul-shop", shell.Show("Update-ConsulCA consul @kube -TrustOnly"));
+        Assert.Contains(
+            "/first. A program",
+            shell.Show("Update-ConsulCA consul @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+        shop.Api.Delete("pods", "first");
         StartApplication(shop, "second", printed);
         shell.Ok("Update-ConsulCA consul @kube");
 
@@ -67,6 +75,9 @@ public sealed class TokenScenario
         Assert.NotEmpty(shell.One($"{command} -ReadKey other -ExpiresIn 1h").Text("Expires"));
         string third = ns.Api.Secret("consul-shop", TokenEntry);
         Assert.Equal((403, 200), (Status(ns, "kv/other", second), Status(ns, "kv/other", third)));
+
+        Assert.Equal("InvalidArgument", shell.Run($"{command} -ReadKey other").ErrorId);
+        Assert.Equal("TokenInUse", shell.Run("New-ConsulToken shop @kube -For Dns").ErrorId);
 
         shell.Ok("Remove-ConsulToken shop @kube");
         Assert.Equal(403, Status(ns, "kv/other", third));
@@ -108,6 +119,10 @@ public sealed class TokenScenario
         Assert.Equal("operator = \"read\"", shell.One("Get-ConsulToken 'By hand' @kube").Text("Allows"));
         Assert.Equal(3, shell.Ok("Get-ConsulToken @kube").Output.Count);
         Assert.DoesNotContain(secret, shell.Show("Invoke-ConsulApi acl/tokens consul @kube"), StringComparison.Ordinal);
+
+        shell.Ok("New-ConsulToken twin @kube -Lock");
+        ns.Api.PutConsul("consul-0", "acl/token", """{"Description":"twin"}""");
+        Assert.Equal("InvalidArgument", shell.Run("Remove-ConsulToken twin @kube").ErrorId);
 
         shell.Ok("Remove-ConsulToken 'By hand' @kube");
         shell.Set("deleted", secret);
@@ -206,6 +221,25 @@ public sealed class TokenScenario
         shell.Ok("Remove-ConsulToken dns @kube");
         Assert.DoesNotContain("dns", ns.Api.Secret("consul-server-secrets", "secrets.json"), StringComparison.Ordinal);
         Assert.Contains("create the token", shell.Show($"{Command} -WhatIf"), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.17")]
+    public void Restore_that_removes_the_token_for_DNS_is_reported_with_its_cure(ClusterKind cluster)
+    {
+        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens";
+        using var ns = new TestNamespace(cluster, "dnsrestore");
+        using Shell shell = ns.OperatorShell();
+        using var folder = new SavedData();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok($"$global:file = Save-ConsulSnapshot consul '{folder.Path}' @kube");
+        shell.Ok("New-ConsulToken dns @kube -For Dns");
+
+        string result = shell.Show($"$file | Restore-ConsulSnapshot -SkipTest -PreviousPath '{folder.Path}'");
+
+        Assert.Contains("DNS queries fail", result, StringComparison.Ordinal);
+        shell.Ok(shell.One(Check).Text("Fix"));
+        Assert.Contains("consul.service.consul", LookUp(ns, "consul-0"), StringComparison.Ordinal);
+        Assert.NotEqual("Failed", shell.One(Check).Text("Result"));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]

@@ -87,7 +87,7 @@ public sealed class RestoreScenario
         command = command.Replace("first", "second", StringComparison.Ordinal);
         Assert.Equal("Restore consul", KilledProcess.Run(ns, command, ["Test", "Save", "Record"]));
         shell.Ok($"{command} @kube");
-        Assert.DoesNotContain("-Method Delete", shell.Host.Screen, StringComparison.Ordinal);
+        Assert.DoesNotContain("Remove-ConsulToken", shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal(["app/old"], ns.Api.Keys("consul-0", "app/"));
         data.AssertOnEveryServer();
         Assert.DoesNotContain(

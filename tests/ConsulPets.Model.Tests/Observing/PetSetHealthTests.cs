@@ -9,6 +9,7 @@ public class PetSetHealthTests
             { "scaled to zero", PetSetStatus.Suspended, "The pet set is suspended." },
             { "a DaemonSet without a node", PetSetStatus.Degraded, "No node accepts the Pods." },
             { "no server responds", PetSetStatus.Unreachable, "connection refused." },
+            { "a deleted token", PetSetStatus.NoAccess, "Consul does not know the token." },
             { "nothing runs yet", PetSetStatus.Bootstrapping, "0 of 3 Pods are ready." },
             { "a missing image", PetSetStatus.Bootstrapping, "consul-1: ImagePullBackOff: no such image." },
             { "servers that join", PetSetStatus.Bootstrapping, "2 of 3 servers have joined." },
@@ -95,6 +96,12 @@ public class PetSetHealthTests
             "a change that Kubernetes has not processed" => Given
                 .Healthy()
                 .Workload(static workload => workload with { ControllerIsCurrent = false }),
+            "a deleted token" => Pods(Given.Healthy(), static pod => pod) with
+            {
+                Consul = null,
+                ConsulProblem = "Consul does not know the token.",
+                ConsulRefusal = new(ErrorId.ConsulPermissionDenied, "Consul does not know the token.", "Use -Token."),
+            },
             "an unreadable Raft configuration" => Given.Healthy().Denied("permission denied"),
             "an unreadable Raft configuration and a Pod that is not ready" => Given
                 .Healthy()

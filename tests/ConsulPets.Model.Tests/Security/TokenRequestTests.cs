@@ -42,9 +42,6 @@ public sealed class TokenRequestTests
         Assert.NotNull(new TokenRequest(name) { HoldsLocks = true }.Check());
 
     [Fact]
-    public void Token_without_permissions_is_refused() => Assert.NotNull(Shop.Check());
-
-    [Fact]
     public void Token_for_DNS_gets_no_other_permission() =>
         Assert.NotNull((Shop with { Purpose = ConsulTokenPurpose.Dns, ReadKeys = ["a"] }).Check());
 }

@@ -55,8 +55,8 @@ internal sealed partial class DiagnosisReader
         );
         Task<Result<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
-        Task<Result<ObservedManagementToken>> managementToken = TolerantRead.RunAsync(() =>
-            new ManagementTokenReader(cluster, set).ReadAsync(cancellationToken)
+        Task<Result<ObservedServerTokens>> serverTokens = TolerantRead.RunAsync(() =>
+            new ServerTokenReader(cluster, set).ReadAsync(cancellationToken)
         );
         Task<Result<IReadOnlyList<CatalogNode>>> catalog = ReadCatalogAsync(cancellationToken);
         Task<Result<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(() => ReadSetupsAsync(cancellationToken));
@@ -92,7 +92,8 @@ internal sealed partial class DiagnosisReader
             Certificates = await serverCertificates,
             CACertificates = await caCertificates,
             GossipKeys = await gossipKeys,
-            Rotations = await rotations with { ManagementToken = await managementToken },
+            Rotations = await rotations,
+            ServerTokens = await serverTokens,
             Catalog = await catalog,
             Setups = await setups,
             Source = await source,

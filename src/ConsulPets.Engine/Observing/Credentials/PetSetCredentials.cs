@@ -110,6 +110,12 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
             : await FindConfiguredTokenAsync(InitialSetting(), cancellationToken);
     }
 
+    /// <summary>Returns the token with which the servers answer DNS queries. Null if no Secret has one.</summary>
+    public Task<string?> FindDnsTokenAsync(CancellationToken cancellationToken) =>
+        workload.TokenSecret is null
+            ? Task.FromResult<string?>(null)
+            : FindConfiguredTokenAsync(DnsSetting(), cancellationToken);
+
     /// <summary>
     /// Reads the token again for the next request. Helm's job creates it after the first start of the servers.
     /// </summary>
@@ -190,6 +196,9 @@ internal sealed partial class PetSetCredentials(KubernetesApi api, ObservedWorkl
         RegexOptions.CultureInvariant
     )]
     private static partial Regex InitialSetting();
+
+    [GeneratedRegex("\"dns\":\"(?<token>[^\"]+)", RegexOptions.CultureInvariant)]
+    private static partial Regex DnsSetting();
 
     private async Task<string?> ReadAsync(
         CredentialReference reference,

@@ -6,8 +6,7 @@ namespace ConsulPets.Engine.Security;
 /// <summary>The copies of the CA certificates that New-ConsulToken has put into the Secrets of applications.</summary>
 internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private readonly Dictionary<string, (TokenSecret Secret, ApplicationCA State)> copies = [];
-    private bool wasRead;
+    private List<ApplicationCA>? copies;
 
     /// <summary>Returns the copies. They are read once, because nothing else changes them during a rotation.</summary>
     /// <param name="certificates">What each copy must contain now.</param>
@@ -17,31 +16,14 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
-        if (!wasRead && set.Consul is { HasAcls: true })
+        if (set.Consul is { HasAcls: true })
         {
-            foreach (AclPolicy policy in await ListPoliciesAsync(set, cancellationToken))
-            {
-                foreach (string namespaceName in TokenNames.GetSecretNamespaces(policy))
-                {
-                    await AddAsync(
-                        set,
-                        new TokenSecret(namespaceName, TokenNames.FindName(policy)!),
-                        cancellationToken
-                    );
-                }
-            }
-
-            wasRead = true;
+            copies ??= await FindAllAsync(set, certificates, cancellationToken);
         }
 
         return
         [
-            .. copies.Values.Select(copy =>
-                copy.State with
-                {
-                    IsCurrent = copy.Secret.Has(CreateEntries(certificates)),
-                }
-            ),
+            .. (copies ?? []).Select(copy => copy with { IsCurrent = copy.Secret.Has(CreateEntries(certificates)) }),
         ];
     }
 
@@ -53,21 +35,16 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
+        ApplicationCA copy = copies!.First(candidate => candidate.Secret.Path == path);
         var secrets = new TokenSecrets(cluster, set);
-        (TokenSecret secret, ApplicationCA state) = copies[path];
         bool isWritten = await secrets.TryWriteAsync(
-            secret,
+            copy.Secret,
             CreateEntries(certificates),
             dryRun: false,
             cancellationToken
         );
-        secret = await secrets.ReadAsync(secret.Namespace, secret.Token, cancellationToken);
-        copies.Remove(path);
-        if (secret.IsOwn)
-        {
-            copies[path] = (secret, state);
-        }
-
+        ApplicationCA? currentCopy = await FindAsync(set, copy.Secret, certificates, cancellationToken);
+        copies = [.. copies!.Select(other => other.Secret.Path == path ? currentCopy : other).OfType<ApplicationCA>()];
         return isWritten;
     }
 
@@ -90,7 +67,7 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
     }
 
     // The user's own token can lack the permission, but whoever can read the key of the CA can read the set's token.
-    private async Task<AclPolicy[]> ListPoliciesAsync(PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<AclPolicy[]?> ListPoliciesAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         ConsulClient agent = cluster.Agent(set);
         Result<AclPolicy[]> policies = await TolerantRead.RunAsync<AclPolicy[]>(async () =>
@@ -116,24 +93,51 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
             throw new ConsulPetsException(failure.ErrorId, failure.Message, failure.Advice, workload.FullName);
         }
 
-        string name = "the Secrets of New-ConsulToken, if any";
-        copies[name] = (
-            new TokenSecret(string.Empty, string.Empty),
-            new ApplicationCA(name, CanWrite: false, IsUsed: true)
-        );
-        return [];
+        return null;
     }
 
-    private async Task AddAsync(PetSetObservation set, TokenSecret secret, CancellationToken cancellationToken)
+    private async Task<List<ApplicationCA>> FindAllAsync(
+        PetSetObservation set,
+        string certificates,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await ListPoliciesAsync(set, cancellationToken) is not { } policies)
+        {
+            return [ApplicationCA.Unknown];
+        }
+
+        var found = new List<ApplicationCA?>();
+        foreach (AclPolicy policy in policies)
+        {
+            foreach (string namespaceName in TokenNames.GetSecretNamespaces(policy))
+            {
+                var secret = new TokenSecret(namespaceName, TokenNames.FindName(policy)!);
+                found.Add(await FindAsync(set, secret, certificates, cancellationToken));
+            }
+        }
+
+        return [.. found.OfType<ApplicationCA>()];
+    }
+
+    private async Task<ApplicationCA?> FindAsync(
+        PetSetObservation set,
+        TokenSecret secret,
+        string certificates,
+        CancellationToken cancellationToken
+    )
     {
         var secrets = new TokenSecrets(cluster, set);
         bool canWrite = true;
         try
         {
+            // A set that has replaced another one has its CA, and the Secrets can still name the earlier set.
             secret = await secrets.ReadAsync(secret.Namespace, secret.Token, cancellationToken);
-            if (!secret.IsOwn || !secret.Entries.ContainsKey(TokenNames.CAEntry))
+            string? copy = secret.Entries.GetValueOrDefault(TokenNames.CAEntry);
+            bool hasSameCA = PemText.Split(copy ?? string.Empty).Intersect(PemText.Split(certificates)).Any();
+            if (copy is null || !(secret.IsOwn || (secret.HasLabel && hasSameCA)))
             {
-                return;
+                return null;
             }
 
             await secrets.TryWriteAsync(secret, secret.Entries, dryRun: true, cancellationToken);
@@ -145,9 +149,17 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         }
 
         IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot find the Pods that use {secret.Path}", () =>
-            cluster.Api.ListAsync(KubernetesResource.Pods, secret.Namespace, null, null, cancellationToken)
+            cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                secret.Namespace,
+                null,
+                "status.phase=Running",
+                cancellationToken
+            )
         );
-        bool isUsed = pods is null || pods.Any(pod => UsesCertificates(pod, secret.Name));
-        copies[secret.Path] = (secret, new ApplicationCA(secret.Path, canWrite, isUsed));
+        Dictionary<string, DateTimeOffset?>? users = pods
+            ?.Where(pod => !pod.IsDeleting() && UsesCertificates(pod, secret.Name))
+            .ToDictionary(static pod => pod.Name(), static pod => pod.Created());
+        return new ApplicationCA(secret, canWrite, users);
     }
 }

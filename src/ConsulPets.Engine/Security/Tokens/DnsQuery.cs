@@ -11,7 +11,7 @@ internal static class DnsQuery
     private static readonly byte[] QuestionEnd = [0, 0, 33, 0, 1];
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns whether the response has an answer. Without permissions, Consul says that there is none.</summary>
+    /// <summary>Returns whether the response has an answer. Without permissions, it has none.</summary>
     public static async Task<bool> IsAnsweredAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,

@@ -1,13 +1,8 @@
 using System.Text.Json;
 using ConsulPets.Security;
+using static ConsulPets.Engine.Security.ManagementTokenStore;
 
 namespace ConsulPets.Engine.Security;
-
-/// <summary>The Secret with the management token. During a rotation, it also records what is left to do.</summary>
-/// <param name="Next">The new token, until it has replaced the current one.</param>
-/// <param name="Previous">The tokens to revoke. Empty if no rotation is in progress.</param>
-/// <param name="AreRestarted">Whether all servers have restarted with the new token.</param>
-internal sealed record StoredToken(string Current, string? Next, string[] Previous, bool AreRestarted, string Version);
 
 /// <summary>
 /// Replaces the management token. A server keeps the setting <c>initial_management</c> until it restarts, and creates
@@ -16,9 +11,7 @@ internal sealed record StoredToken(string Current, string? Next, string[] Previo
 /// </summary>
 internal sealed class ManagementTokenRotator(ClusterConnection cluster, ObservedWorkload workload, TimeSpan timeout)
 {
-    public const string PreviousEntry = "previous-tokens";
-    private const string NextEntry = "next-token";
-    private const string RestartedEntry = "servers-restarted";
+    private readonly ManagementTokenStore store = new(cluster.Api, workload);
 
     private CredentialReference Reference => workload.Credentials.Token!;
 
@@ -34,7 +27,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
     /// <exception cref="ConsulPetsException">SecretIsManaged, TokenIsShared, and others.</exception>
     public async Task<ManagementTokenPlan> PlanAsync(CancellationToken cancellationToken)
     {
-        StoredToken? stored = await FindStoredAsync(cancellationToken);
+        StoredToken? stored = await store.FindAsync(cancellationToken);
         if (stored is { Previous: [_, ..], Next: null })
         {
             cluster.Route?.ReplaceToken(stored.Current);
@@ -71,6 +64,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
         return new ManagementTokenPlan(set, secrets)
         {
             IsResumed = isResumed,
+            KeepsStoredToken = isResumed && stored.Next is null,
             Restarts = initialToken is not null && !stored.AreRestarted,
             RevokesSeveral = previous.Length > 1,
         };
@@ -308,26 +302,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
         new PetSetCredentials(cluster.Api, workload).FindInitialTokenAsync(cancellationToken);
 
     private async Task<StoredToken> ReadStoredAsync(CancellationToken cancellationToken) =>
-        await FindStoredAsync(cancellationToken) ?? throw CreateMissingSecretError(default);
-
-    private async Task<StoredToken?> FindStoredAsync(CancellationToken cancellationToken)
-    {
-        JsonElement json = workload.Credentials.Token is null
-            ? default
-            : await TokenSecret.FindAsync(cancellationToken) ?? default;
-        if (json.ValueKind != JsonValueKind.Object || SecretData.FindEntry(json, Reference.Key) is not { } current)
-        {
-            return null;
-        }
-
-        return new StoredToken(
-            current.Trim(),
-            SecretData.FindEntry(json, NextEntry),
-            SecretData.FindEntry(json, PreviousEntry)?.Split(' ') ?? [],
-            SecretData.FindEntry(json, RestartedEntry) is not null,
-            json.ResourceVersion()
-        );
-    }
+        await store.FindAsync(cancellationToken) ?? throw CreateMissingSecretError(default);
 
     private ConsulPetsException CreateMissingSecretError(JsonElement json)
     {

@@ -20,7 +20,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
     public async Task<TokenPlan> PlanAsync(CancellationToken cancellationToken)
     {
         NamedToken existing = await TokenReader.ReadNamedAsync(leader, request.Name, cancellationToken);
-        TokenPlanner.CheckPolicy(existing)?.Throw(request.Name);
+        TokenPlanner.CheckPolicy(request, existing)?.Throw(request.Name);
         AclToken? keptToken = TokenPlanner.FindKeptToken(request, existing);
         AclToken? currentToken = keptToken ?? existing.OwnTokens.FirstOrDefault();
         string? currentSecret = currentToken is null
@@ -32,7 +32,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
             currentSecret,
             cancellationToken
         );
-        TokenPlanner.CheckSecrets(request, foundSecrets)?.Throw(request.Name);
+        TokenPlanner.CheckSecrets(request, existing, foundSecrets)?.Throw(request.Name);
         entries = foundSecrets.Length == 0 ? [] : await secrets.ReadConnectionAsync(cancellationToken);
         entries[TokenNames.TokenEntry] = keptToken is null ? null : currentSecret;
         TokenPlan plan = TokenPlanner.Plan(request, existing, foundSecrets, entries);

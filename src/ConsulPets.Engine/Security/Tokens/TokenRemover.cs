@@ -10,31 +10,40 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
 
     // One remover can plan for many tokens.
     private IReadOnlyList<AclToken>? tokens;
-    private IReadOnlyList<TokenPlace>? places;
+    private TokenPlace[]? places;
+    private TokenPlace[]? persistedPlaces;
 
     /// <param name="name">A name from New-ConsulToken, an accessor ID, or a description.</param>
     /// <exception cref="ConsulPetsException">TokenNotFound, TokenInUse, and others.</exception>
     public async Task<TokenRemoval> PlanAsync(string name, CancellationToken cancellationToken)
     {
-        NamedToken? named = TokenRequest.IsValidName(name)
-            ? await TokenReader.ReadNamedAsync(leader, name, cancellationToken)
-            : null;
-        if (named is not { HasOwnPolicy: true })
+        tokens ??= await new TokenReader(cluster, set).ListAsync(cancellationToken);
+        AclToken[] matches =
+        [
+            .. tokens.Where(token => token.AccessorID == name || TokenNames.GetDisplayName(token) == name),
+        ];
+        string ownName = matches.Select(TokenNames.FindName).OfType<string>().FirstOrDefault(name);
+        NamedToken named = TokenRequest.IsValidName(ownName)
+            ? await TokenReader.ReadNamedAsync(leader, ownName, cancellationToken)
+            : new NamedToken(ownName, null, []);
+        AclToken[] otherTokens =
+        [
+            .. matches.ExceptBy(named.OwnTokens.Select(static token => token.AccessorID), static token =>
+                token.AccessorID
+            ),
+        ];
+        switch (named.HasOwnPolicy, otherTokens)
         {
-            AclToken token = await FindOneAsync(name, cancellationToken);
-            if (TokenNames.FindName(token) is { } ownName)
-            {
-                named = await TokenReader.ReadNamedAsync(leader, ownName, cancellationToken);
-            }
-
-            if (named is not { HasOwnPolicy: true })
-            {
-                await CheckUnusedAsync(token, allowsDns: false, cancellationToken);
+            case (true, []):
+                return await PlanAsync(named, cancellationToken);
+            case (false, [var token]):
+                await CheckUnusedAsync(token, named, cancellationToken);
                 return new TokenRemoval(TokenNames.GetDisplayName(token), [token]);
-            }
+            case (false, []):
+                throw TokenRules.RefuseMissing(set.Workload, name).ToException(set.Workload.FullName);
+            default:
+                throw TokenRules.RefuseAmbiguous(name, matches).ToException(name);
         }
-
-        return await PlanAsync(named, cancellationToken);
     }
 
     public async Task RunAsync(TokenRemoval removal, CancellationToken cancellationToken)
@@ -78,12 +87,11 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
     private async Task<TokenRemoval> PlanAsync(NamedToken named, CancellationToken cancellationToken)
     {
         AclPolicy policy = named.Policy!;
-        bool isForDns = policy.Rules == new TokenRequest(named.Name) { Purpose = ConsulTokenPurpose.Dns }.FormatRules();
         bool isDnsToken = false;
         string? secret = null;
         foreach (AclToken token in named.OwnTokens)
         {
-            isDnsToken |= await CheckUnusedAsync(token, isForDns, cancellationToken);
+            isDnsToken |= await CheckUnusedAsync(token, named, cancellationToken);
             secret = await leader.ReadSecretAsync(token.AccessorID, cancellationToken);
         }
 
@@ -109,8 +117,8 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
             }
         }
 
-        bool widensAnonymous = isForDns && named.OtherTokens.Any(IsAnonymous);
-        bool hasOtherTokens = named.OtherTokens.Any(token => !(widensAnonymous && IsAnonymous(token)));
+        bool widensAnonymous = named is { IsForDns: true, IsAnonymous: true };
+        bool hasOtherTokens = named.OtherTokens.Count() > (widensAnonymous ? 1 : 0);
         return new TokenRemoval(named.Name, [.. named.OwnTokens])
         {
             IsDnsToken = isDnsToken,
@@ -119,70 +127,59 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
             Policy = policy,
             KeepsPolicy = hasOtherTokens || await leader.HasRolesAsync(policy, cancellationToken),
         };
-
-        static bool IsAnonymous(AclToken token) => token.AccessorID == AclToken.AnonymousAccessor;
-    }
-
-    private async Task<AclToken> FindOneAsync(string name, CancellationToken cancellationToken)
-    {
-        tokens ??= await new TokenReader(cluster, set).ListAsync(cancellationToken);
-        AclToken[] matches =
-        [
-            .. tokens.Where(token => token.AccessorID == name || TokenNames.GetDisplayName(token) == name),
-        ];
-
-        return matches switch
-        {
-            [var match] => match,
-            [] => throw TokenRules.RefuseMissing(set.Workload, name).ToException(set.Workload.FullName),
-            _ => throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                FormattableString.Invariant($"{matches.Length} tokens have the description '{name}'."),
-                "Specify an accessor ID, or pipe the tokens from Get-ConsulToken.",
-                name
-            ),
-        };
     }
 
     /// <summary>Refuses a token that the servers, the chart, or the backups need.</summary>
     /// <returns>Whether the servers use it for DNS, which New-ConsulToken has set up.</returns>
-    private async Task<bool> CheckUnusedAsync(AclToken token, bool allowsDns, CancellationToken cancellationToken)
+    private async Task<bool> CheckUnusedAsync(AclToken token, NamedToken named, CancellationToken cancellationToken)
     {
         ObservedWorkload workload = set.Workload;
         string secret = await leader.ReadSecretAsync(token.AccessorID, cancellationToken);
         places ??= await ReadPlacesAsync(cancellationToken);
-        TokenPlace[] uses = [.. places.Where(place => place.Contains(secret))];
-        TokenPlace? use = uses.FirstOrDefault(place => !(allowsDns && place.CanBeForDns));
+
+        // An account without pods/exec must be able to revoke the token of an application.
+        bool isForApplication = named is { HasOwnPolicy: true, IsForDns: false };
+        persistedPlaces ??= isForApplication
+            ? await cluster.TryAsync("cannot read the tokens on the volumes", () =>
+                ReadPersistedPlacesAsync(cancellationToken)
+            )
+            : await ReadPersistedPlacesAsync(cancellationToken);
+        TokenPlace[] uses = [.. places.Concat(persistedPlaces ?? []).Where(place => place.Contains(secret))];
+        TokenPlace? use = uses.FirstOrDefault(place =>
+            !(named is { HasOwnPolicy: true, IsForDns: true } && place.CanBeForDns)
+        );
         TokenRules.CheckRemoval(workload, token, use)?.Throw(TokenNames.GetDisplayName(token));
         return uses.Length > 0;
     }
 
-    private async Task<IReadOnlyList<TokenPlace>> ReadPlacesAsync(CancellationToken cancellationToken)
+    private async Task<TokenPlace[]> ReadPlacesAsync(CancellationToken cancellationToken)
     {
-        ObservedWorkload workload = set.Workload;
-        Task<SourceEntry[]> tokenSecrets = serverTokens.ReadTokenSecretsAsync(cancellationToken);
-        Task<TemplateSources> settings = serverTokens.ReadSettingsAsync(cancellationToken);
-        Task<PersistedToken[]> persistedTokens = serverTokens.ReadPersistedAsync(cancellationToken);
-        await Task.WhenAll(tokenSecrets, settings, persistedTokens);
+        SourceEntry[] tokenSecrets = await serverTokens.ReadTokenSecretsAsync(cancellationToken);
+        TemplateSources settings = await serverTokens.ReadSettingsAsync(cancellationToken);
+        StoredToken? stored = await new ManagementTokenStore(cluster.Api, set.Workload).FindAsync(cancellationToken);
+
+        // During a rotation, the previous token must exist without permissions until the servers have restarted.
+        string managementTokens = string.Join(' ', [stored?.Current, stored?.Next, .. stored?.Previous ?? []]);
         return
         [
-            .. (await tokenSecrets).Concat((await settings).ListAllEntries()).Select(ToPlace),
-            new("the Pod template", (await settings).Workload.GetRawText()),
-            .. (await persistedTokens).Select(static token => new TokenPlace(
-                $"the data folder of {token.Server.Name}, as its token '{token.Setting}'",
-                token.Secret
-            )
-            {
-                CanBeForDns = token.Setting == DnsAccess.Setting,
-            }),
+            new($"the Secret '{set.Workload.Credentials.Token?.Name}'", managementTokens) { IsManagementToken = true },
+            .. tokenSecrets.Concat(settings.ListAllEntries()).Select(ToPlace),
+            new("the Pod template", settings.Workload.GetRawText()),
         ];
 
         TokenPlace ToPlace(SourceEntry entry) =>
             new($"the {entry.Kind} '{entry.Name}'", entry.Text)
             {
-                IsManagementToken =
-                    new CredentialReference(entry.Kind, entry.Name, entry.Key) == workload.Credentials.Token,
-                CanBeForDns = entry.Name == SecretNames.ServerSecrets(workload.Name),
+                CanBeForDns = entry.Name == SecretNames.ServerSecrets(set.Workload.Name),
             };
     }
+
+    private async Task<TokenPlace[]> ReadPersistedPlacesAsync(CancellationToken cancellationToken) =>
+        [
+            .. from token in await serverTokens.ReadPersistedAsync(cancellationToken)
+            select new TokenPlace($"the data folder of {token.Server.Name}, as '{token.Setting}'", token.Secret)
+            {
+                CanBeForDns = token.Setting == DnsAccess.Setting,
+            },
+        ];
 }

@@ -25,6 +25,7 @@ internal sealed class TokenSecrets(ClusterConnection cluster, PetSetObservation 
         {
             Uid = json.Uid(),
             Version = json.ResourceVersion(),
+            Written = json.LastWriteTime("data"),
             HasLabel = hasLabel,
             IsOwn = hasLabel && isOfSet,
             Entries = json.Map("data").Keys.ToDictionary(static key => key, key => SecretData.FindEntry(json, key)),

@@ -100,6 +100,8 @@ internal sealed record PetSetSurroundings
 
     public UnfinishedRotations Rotations { get; init; } = new();
 
+    public Result<ObservedServerTokens> ServerTokens { get; init; } = new(ObservedFailure.NotApplicable);
+
     /// <summary>The certificates that the servers use.</summary>
     public Result<IReadOnlyList<ObservedCertificate>> Certificates { get; init; } = new([]);
 

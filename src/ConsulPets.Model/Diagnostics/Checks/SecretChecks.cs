@@ -57,7 +57,7 @@ internal static class SecretChecks
 
     private static CheckVerdict? CheckManagementToken(CheckSubject subject)
     {
-        string? problem = subject.Surroundings.Rotations.ManagementToken.IfRead() switch
+        string? problem = subject.Surroundings.ServerTokens.IfRead() switch
         {
             { IsRotating: true } => "The replacement of the management token is in progress, or was interrupted. "
                 + "The previous token can still work.",
@@ -171,6 +171,15 @@ internal static class SecretChecks
         if (FindServersThatKeepLogging(subject, CatalogRules.IsUnknownToken) is [_, ..] serversWithUnknownToken)
         {
             return ReportUnknownTokens(subject, serversWithUnknownToken);
+        }
+
+        if (subject.Surroundings.ServerTokens.Shows(static tokens => tokens.LacksDnsToken))
+        {
+            return CheckVerdict.Failed(
+                "DNS queries fail, because Consul does not know the servers' token for DNS. "
+                    + "A restore of older data removes that token.",
+                new Suggestion.Configure($"New-ConsulToken dns {subject.Name} -For Dns")
+            );
         }
 
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from

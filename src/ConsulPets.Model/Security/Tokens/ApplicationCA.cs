@@ -1,12 +1,31 @@
 namespace ConsulPets.Security;
 
 /// <summary>The CA certificates in the Secret of an application.</summary>
-/// <param name="Secret">The namespace and the name.</param>
-/// <param name="IsUsed">Whether a Pod uses the Secret, or can use it. Most programs read it only at their start.</param>
-internal sealed record ApplicationCA(string Secret, bool CanWrite, bool IsUsed)
+/// <param name="Pods">When each Pod that uses them was created. Null if the Pods cannot be read.</param>
+internal sealed record ApplicationCA(
+    TokenSecret Secret,
+    bool CanWrite,
+    IReadOnlyDictionary<string, DateTimeOffset?>? Pods
+)
 {
+    /// <summary>Stands for all Secrets if Consul does not list its policies.</summary>
+    public static readonly ApplicationCA Unknown = new(new("*", "*"), CanWrite: false, Pods: null);
+
+    // The kubelet needs this long to update the files of a running Pod.
+    private static readonly TimeSpan MaxDeliveryTime = TimeSpan.FromSeconds(90);
+
     /// <summary>Whether it has the certificates that clients must trust now.</summary>
     public bool IsCurrent { get; init; }
+
+    /// <summary>Whether a Pod uses the certificates, or can use them. Most programs read them only once.</summary>
+    public bool IsUsed => Pods is not { Count: 0 };
+
+    /// <summary>The Pods that have started with earlier certificates.</summary>
+    public IEnumerable<string> OlderPods =>
+        Pods?.Where(pod => pod.Value < Secret.Written).Select(pod => $"{Secret.Namespace}/{pod.Key}") ?? [];
+
+    /// <summary>Returns whether a running Pod can still have the earlier file.</summary>
+    public bool IsBeingDelivered(DateTimeOffset now) => OlderPods.Any() && now - Secret.Written < MaxDeliveryTime;
 
     /// <summary>Returns the notes for the plan and the result of a rotation of the CA.</summary>
     public static IEnumerable<string> GetNotes(CAObservation observation, bool trustOnly)
@@ -21,10 +40,21 @@ internal sealed record ApplicationCA(string Secret, bool CanWrite, bool IsUsed)
         if (GetNames(static copy => !copy.CanWrite) is [_, ..] otherSecrets)
         {
             yield return $"The command cannot renew the CA certificates in {string.Join(", ", otherSecrets)}. "
-                + "Run New-ConsulToken again for each of them, with an account that can write the Secret.";
+                + "To renew them, run New-ConsulToken with only the name of each token, "
+                + "and with an account that can write its Secret.";
         }
 
         string[] GetNames(Func<ApplicationCA, bool> filter) =>
-            [.. observation.Applications.Where(filter).Select(static copy => copy.Secret)];
+            [.. observation.Applications.Where(filter).Select(static copy => copy.Secret.Path)];
+    }
+
+    /// <summary>Returns the warning for the run that finishes a rotation. Null if all Pods have restarted.</summary>
+    public static string? FindWarning(CAObservation observation)
+    {
+        string[] pods = [.. observation.Applications.SelectMany(static copy => copy.OlderPods)];
+        return pods.Length > 0 && observation.Rotation is { IsNextTrusted: true, NewCAIsIssuer: false }
+            ? $"These Pods have started before their Secret got the new CA: {Phrases.List(pods)}. "
+                + "A program that has not read the file again cannot connect until you restart it."
+            : null;
     }
 }

@@ -17,6 +17,9 @@ internal sealed record ManagementTokenPlan(PetSetObservation Set, IReadOnlyList<
 {
     public bool IsResumed { get; init; }
 
+    /// <summary>Whether an earlier run has stored the new token, so that this run only finishes.</summary>
+    public bool KeepsStoredToken { get; init; }
+
     /// <summary>Whether the servers restart, because each new leader creates the token in its settings.</summary>
     public bool Restarts { get; init; }
 
@@ -36,9 +39,21 @@ internal sealed record ManagementTokenPlan(PetSetObservation Set, IReadOnlyList<
                 (_, ElectionMethod.RestartLeader) => " The leader restarts.",
                 _ => string.Empty,
             };
-            return $"Programs that use the current token lose access.{interruption}";
+            string access = KeepsStoredToken
+                ? "This only finishes an earlier rotation, and keeps the token that is now in the Secret."
+                : "Programs that use the current token lose access.";
+            return access + interruption;
         }
     }
+
+    public string Result =>
+        KeepsStoredToken
+            ? $"Finished the earlier rotation for {Set.Workload.FullName}. Consul refuses the token from before it. "
+                + $"The token in the Secret '{TokenSecret}' has not changed. To replace it too, run the command again."
+            : $"Replaced the management token of {Set.Workload.FullName}. Consul refuses the previous one. "
+                + $"Give the new token in the Secret '{TokenSecret}' to whoever has a copy.";
+
+    private string TokenSecret => Set.Workload.Credentials.Token!.Name;
 
     public static ElectionMethod ChooseElection(PetSetObservation set)
     {
@@ -56,11 +71,11 @@ internal sealed record ManagementTokenPlan(PetSetObservation Set, IReadOnlyList<
     {
         string set = Set.Workload.Name;
         string previous = RevokesSeveral ? "the tokens in the Secret and in the settings" : "the previous token";
-        yield return new(
-            "store a new token in Secret",
-            Set.Workload.Credentials.Token!.Name,
-            "for commands and backups"
-        );
+        if (!KeepsStoredToken)
+        {
+            yield return new("store a new token in Secret", TokenSecret, "for commands and backups");
+        }
+
         foreach (string secret in Secrets)
         {
             yield return new("replace the token in Secret", secret, "for the servers");

@@ -55,6 +55,9 @@ internal sealed partial record TokenRequest(string Name)
     /// <summary>Whether the application must connect to a client agent instead of a server.</summary>
     public bool NeedsAgent => HoldsLocks || Services.Count > 0;
 
+    /// <summary>False if an existing token keeps its rules.</summary>
+    public bool HasPermissions => Purpose is not null || HasOwnPermissions;
+
     private bool HasOwnPermissions =>
         ReadKeys.Count > 0 || WriteKeys.Count > 0 || NeedsAgent || !string.IsNullOrWhiteSpace(Rules);
 
@@ -82,14 +85,6 @@ internal sealed partial record TokenRequest(string Name)
             return Refuse(
                 "The name of a key or a service is empty.",
                 "Specify a name. To allow all keys, add: -Rules 'key_prefix \"\" { policy = \"read\" }'"
-            );
-        }
-
-        if (Purpose is null && !HasOwnPermissions)
-        {
-            return Refuse(
-                $"The token '{Name}' would allow nothing.",
-                "Specify -ReadKey, -WriteKey, -Service, -Lock, -For, or -Rules."
             );
         }
 

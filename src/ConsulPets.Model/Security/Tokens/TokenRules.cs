@@ -47,6 +47,18 @@ internal static class TokenRules
         );
     }
 
+    public static PlanRefusal RefuseAmbiguous(string name, IEnumerable<AclToken> tokens)
+    {
+        IEnumerable<string> descriptions = tokens.Select(static token =>
+            FormattableString.Invariant($"{token.AccessorID} from {token.CreateTime.UtcDateTime:yyyy-MM-dd}")
+        );
+        return new PlanRefusal(
+            ErrorId.InvalidArgument,
+            $"The name '{name}' is not unique. These tokens have it: {Phrases.List([.. descriptions])}.",
+            "Specify an accessor ID, or pipe the tokens from Get-ConsulToken."
+        );
+    }
+
     /// <param name="place">Where the token is stored. Null if it was found nowhere.</param>
     public static PlanRefusal? CheckRemoval(ObservedWorkload workload, AclToken token, TokenPlace? place)
     {
@@ -60,8 +72,11 @@ internal static class TokenRules
         {
             return new PlanRefusal(
                 ErrorId.TokenInUse,
-                $"'{name}' is the management token in {place.Name}, which the commands and the backups use.",
-                Advice.Run("To replace it", $"Update-ConsulManagementToken {workload.Name}")
+                $"'{name}' is a management token in {place.Name}. A new leader can create such a token again.",
+                Advice.Run(
+                    "To replace it, or to finish its replacement",
+                    $"Update-ConsulManagementToken {workload.Name}"
+                )
             );
         }
 

@@ -71,11 +71,9 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         };
         request.Check()?.Throw(Name);
         (ClusterConnection cluster, PetSetObservation set) = await OpenSetAsync("Creating a token for");
-        DescribeStop = () => $"New-ConsulToken was stopped. To complete the token '{Name}', run the command again.";
         await (
             For == ConsulTokenPurpose.Dns ? EnableDnsAsync(cluster, set, request) : CreateAsync(cluster, set, request)
         );
-        DescribeStop = null;
     }
 
     private async Task CreateAsync(ClusterConnection cluster, PetSetObservation set, TokenRequest request)
@@ -83,18 +81,28 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         TokenRules.CheckAcls(set)?.Throw(set.Workload.FullName);
         var creator = new TokenCreator(cluster, set, request);
         TokenPlan plan = await creator.PlanAsync(StopToken);
-        IReadOnlyList<ConsulPetStep> steps = TokenPlanner.GetSteps(plan);
+        IReadOnlyList<ConsulPetStep> steps = TokenOutline.GetSteps(plan);
         if (steps.Count > 0 && !await ConfirmAsync(cluster, set, plan, steps))
         {
             return;
         }
 
-        (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
-        await NotifyAsync(string.Join('\n', TokenPlanner.DescribeResult(plan, set.Workload, creator.HasCA)));
+        string question = $"Replace the token '{Name}'? Programs that have its current secret lose access.";
+        if (plan is { KeptToken: null } && plan.ReplacedTokens.Any() && !await AskAsync(question))
+        {
+            return;
+        }
+
+        ConsulToken token = null!;
+        string secret = string.Empty;
+        await (steps.Count == 0 ? RunAsync() : this.RunWithEventsAsync(cluster, set.Workload, RunAsync, Name));
+        await NotifyAsync(string.Join('\n', TokenOutline.DescribeResult(plan, set.Workload, creator.HasCA)));
         bool returnsSecret = request.SecretNamespaces.Count == 0 && !IsWhatIf();
         await WriteAsync(
             returnsSecret ? token with { Token = new NetworkCredential(null, secret).SecurePassword } : token
         );
+
+        async Task RunAsync() => (token, secret) = await creator.RunAsync(plan, StopToken);
     }
 
     private async Task EnableDnsAsync(ClusterConnection cluster, PetSetObservation set, TokenRequest request)
@@ -112,25 +120,34 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         var creator = new TokenCreator(cluster, set, request);
         TokenPlan plan = await creator.PlanAsync(StopToken);
         ConsulPetStep dnsStep = DnsRules.GetStep(method, set.Workload);
-        if (!await ConfirmAsync(cluster, set, plan, [.. TokenPlanner.GetSteps(plan), dnsStep]))
+        if (!await ConfirmAsync(cluster, set, plan, [.. TokenOutline.GetSteps(plan), dnsStep]))
         {
             return;
         }
 
-        // PowerShell does not ask before it creates a token, but it must ask before it opens the catalog.
-        bool needsQuestion = method == DnsMethod.Anonymous && !IsBound("Confirm");
-        if (
-            needsQuestion
-            && !await PromptAsync(() => ShouldContinue(DnsRules.AnonymousQuestion, MyInvocation.MyCommand.Name))
-        )
+        if (method == DnsMethod.Anonymous && !await AskAsync(DnsRules.AnonymousQuestion))
         {
             return;
         }
 
-        (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
-        await dns.EnableAsync(method, TokenNames.GetPolicyName(Name), secret, StopToken);
+        ConsulToken token = null!;
+        await this.RunWithEventsAsync(cluster, set.Workload, EnableAsync, Name);
         await NotifyAsync(DnsRules.DescribeResult(method, set.Workload));
         await WriteAsync(token);
+
+        async Task EnableAsync()
+        {
+            (token, string secret) = await creator.RunAsync(plan, StopToken);
+            await dns.EnableAsync(method, TokenNames.GetPolicyName(Name), secret, StopToken);
+        }
+    }
+
+    // PowerShell does not ask before it creates a token, but it must ask before it revokes one or opens the catalog.
+    private async Task<bool> AskAsync(string question)
+    {
+        bool isConfirmed =
+            MyInvocation.BoundParameters.GetValueOrDefault("Confirm") is SwitchParameter { IsPresent: false };
+        return isConfirmed || await PromptAsync(() => ShouldContinue(question, MyInvocation.MyCommand.Name));
     }
 
     private Task<bool> ConfirmAsync(
@@ -144,7 +161,7 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         return ConfirmAsync(
             TableText.FormatPlan(set.Workload.FullName, steps),
             $"{action} the token '{Name}' of {DescribePetSet(cluster, set.Workload)}?",
-            TokenPlanner.DescribeRuleChanges(plan),
+            TokenOutline.DescribeRuleChanges(plan),
             []
         );
     }

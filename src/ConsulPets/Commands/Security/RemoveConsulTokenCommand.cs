@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Security;
 using ConsulPets.Formatting;
+using ConsulPets.Hosting;
 using ConsulPets.Security;
 
 namespace ConsulPets.Commands;
@@ -47,9 +48,7 @@ public sealed class RemoveConsulTokenCommand : TokenCmdlet
             return;
         }
 
-        DescribeStop = () => $"Remove-ConsulToken was stopped. To remove '{removal.Name}', run the command again.";
-        await remover.RunAsync(removal, StopToken);
-        DescribeStop = null;
+        await this.RunWithEventsAsync(cluster, workload, () => remover.RunAsync(removal, StopToken), removal.Name);
         await NotifyAsync($"Revoked the token '{removal.Name}' of {workload.FullName}.");
     }
 }

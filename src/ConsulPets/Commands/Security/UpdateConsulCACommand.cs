@@ -43,7 +43,8 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {DescribePetSet(cluster, workload)}? No server restarts.";
             string plan = TableText.FormatPlan(headline, CAOutline.GetSteps(observation, TrustOnly));
-            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], []))
+            string[] warnings = !TrustOnly && ApplicationCA.FindWarning(observation) is { } warning ? [warning] : [];
+            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], warnings))
             {
                 return;
             }

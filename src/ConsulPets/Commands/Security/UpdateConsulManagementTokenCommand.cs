@@ -35,10 +35,7 @@ public sealed class UpdateConsulManagementTokenCommand : OperationCmdlet
             return;
         }
 
-        string result =
-            $"Replaced the management token of {target}. Consul refuses the previous one. "
-            + $"Give the new token in the Secret '{workload.Credentials.Token!.Name}' to whoever has a copy.";
-        await FinishAsync(cluster, workload, result);
+        await FinishAsync(cluster, workload, plan.Result);
     }
 
     private async Task ElectLeaderAsync(ClusterConnection cluster, PetSetObservation set)
@@ -83,7 +80,8 @@ public sealed class UpdateConsulManagementTokenCommand : OperationCmdlet
         {
             throw new ConsulPetsException(
                 exception.ErrorId,
-                $"The new token works, and the previous one allows nothing, but the rotation is not complete. {exception.Message}",
+                "The new token works, and the previous one allows nothing, but the rotation is not complete. "
+                    + exception.Message,
                 new Advice("Run the command again after you have fixed this. ") + exception.Advice,
                 exception.Target,
                 exception

@@ -39,7 +39,10 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         await NotifyAsync(closing.Format(Location));
         if (set.Consul is { HasAcls: true })
         {
-            Advice login = hasBrowser ? await CopyLoginTokenAsync(cluster, set) : UIRules.SuggestLoginToken(workload);
+            Advice login =
+                hasBrowser && !IsWhatIf()
+                    ? await CopyLoginTokenAsync(cluster, set)
+                    : UIRules.SuggestLoginToken(workload);
             await NotifyAsync(login.Format(Location));
         }
 
@@ -57,11 +60,12 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         try
         {
             var creator = new TokenCreator(cluster, set, request);
-            (ConsulToken token, string secret) = await creator.RunAsync(await creator.PlanAsync(StopToken), StopToken);
+            TokenPlan plan = await creator.PlanAsync(StopToken);
+            (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
+            string expiry = FormattableString.Invariant($"{token.Expires:HH:mm}");
+            string limit = plan.HasOtherPermissions ? "It expires" : "It only reads, and expires";
             return Clipboard.TryCopy(secret)
-                ? FormattableString.Invariant(
-                    $"To log in, paste the token from the clipboard. It only reads, and expires at {token.Expires:HH:mm}."
-                )
+                ? $"To log in, paste the token from the clipboard. {limit} at {expiry}."
                 : UIRules.SuggestLoginToken(set.Workload);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)

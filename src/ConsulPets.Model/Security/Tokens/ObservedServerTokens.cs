@@ -1,0 +1,14 @@
+namespace ConsulPets.Security;
+
+/// <summary>What is wrong with the tokens in the Secrets of the servers.</summary>
+internal sealed record ObservedServerTokens
+{
+    /// <summary>Whether the replacement of the management token is not complete.</summary>
+    public bool IsRotating { get; init; }
+
+    /// <summary>Whether the settings have a management token that somebody has replaced or deleted.</summary>
+    public bool CanReviveOtherToken { get; init; }
+
+    /// <summary>Whether Consul does not know the token for DNS, as after a restore of older data.</summary>
+    public bool LacksDnsToken { get; init; }
+}

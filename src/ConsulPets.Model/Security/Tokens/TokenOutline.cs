@@ -1,0 +1,121 @@
+namespace ConsulPets.Security;
+
+/// <summary>What New-ConsulToken says before and after it applies a plan.</summary>
+internal static class TokenOutline
+{
+    public static IReadOnlyList<ConsulPetStep> GetSteps(TokenPlan plan)
+    {
+        string name = plan.Request.Name;
+        List<ConsulPetStep> steps = [];
+        if (plan.Existing.Policy?.Rules != plan.Rules)
+        {
+            string action = plan.Existing.Policy is null ? "create the policy" : "change the policy";
+            steps.Add(new(action, TokenNames.GetPolicyName(name), "with the rules below"));
+        }
+        else if (plan.WritesPolicy)
+        {
+            steps.Add(new("record the Secrets in the policy", TokenNames.GetPolicyName(name), "the rules stay"));
+        }
+
+        if (plan.KeptToken is null)
+        {
+            string expiry = plan.Request.Lifetime is { } lifetime ? $"expires after {lifetime}" : "never expires";
+            steps.Add(new("create the token", name, $"it {expiry}"));
+        }
+
+        foreach (TokenSecret secret in plan.OutdatedSecrets)
+        {
+            string action = secret.Uid is null ? "create the Secret" : "update the Secret";
+            steps.Add(new(action, secret.Path, "with the address and the token"));
+        }
+
+        foreach (AclToken token in plan.ReplacedTokens)
+        {
+            steps.Add(new("revoke the previous token", token.AccessorID, "its users need the new one"));
+        }
+
+        return steps;
+    }
+
+    /// <summary>Returns the rules that the policy loses and gains, and who else is affected by that.</summary>
+    public static IEnumerable<string> DescribeRuleChanges(TokenPlan plan)
+    {
+        string[] oldRules = plan.Existing.Policy?.Rules?.Split('\n') ?? [];
+        string[] newRules = plan.Rules.Split('\n');
+        List<string> lines =
+        [
+            .. oldRules.Except(newRules).Select(static rule => $"- {rule}"),
+            .. newRules.Except(oldRules).Select(static rule => $"+ {rule}"),
+        ];
+        string[] otherTokens = [.. plan.Existing.OtherTokens.Select(TokenNames.GetDisplayName)];
+        if (lines.Count > 0 && otherTokens.Length > 0)
+        {
+            lines.Add($"The change also applies to {Phrases.NameObjects("token", otherTokens)}.");
+        }
+
+        return lines;
+    }
+
+    /// <summary>Returns what has changed, and how to use a token that is new.</summary>
+    public static IEnumerable<string> DescribeResult(TokenPlan plan, ObservedWorkload workload, bool hasCA)
+    {
+        TokenRequest request = plan.Request;
+        string token = $"the token '{request.Name}' of {workload.FullName}";
+        List<string> lines = (GetSteps(plan).Count, plan.Existing.OwnTokens.Any()) switch
+        {
+            (0, _) => [$"Nothing to do: {token} exists."],
+            (_, true) => [$"Changed {token}.", .. DescribeRuleChanges(plan)],
+            _ => [$"Created {token}."],
+        };
+        if (plan.HasOtherPermissions)
+        {
+            lines.Add("Somebody has given it more permissions than its policy has, and it keeps them.");
+        }
+
+        if (request.ReadKeys.Concat(request.WriteKeys).FirstOrDefault(static key => key.EndsWith('*')) is { } pattern)
+        {
+            lines.Add($"'{pattern}' is one key, because names have no wildcards. A prefix ends with a slash.");
+        }
+
+        if (plan.KeptToken is null && plan.Existing.Policy is not null)
+        {
+            lines.Add("It has a new secret. Restart the programs that have an earlier one.");
+        }
+
+        if (request.NeedsAgent && plan.Existing.Policy?.Rules != plan.Rules)
+        {
+            const string Runbook = "docs/runbooks/connect-applications.md in the module folder";
+            lines.Add($"Locks and services need a client agent. See {Runbook}.");
+        }
+
+        if (request.SecretNamespaces.Count == 0)
+        {
+            lines.Add("The property Token of the result has its secret. To get the secret again, repeat the command.");
+        }
+        else if (plan.OutdatedSecrets.Any(static secret => secret.Uid is null))
+        {
+            lines.Add("To use it, add these lines to the specification of a Pod:");
+            lines.Add(FormatPodYaml(request.Name, hasCA));
+        }
+
+        return lines;
+    }
+
+    private static string FormatPodYaml(string name, bool hasCA)
+    {
+        string secret = TokenNames.GetSecretName(name);
+        string variables = $$"""
+            containers:
+              - name: app
+                envFrom: [{ secretRef: { name: {{secret}} } }]
+            """;
+        string certificate = $$"""
+                env: [{ name: CONSUL_CACERT, value: /etc/consul-ca/ca.crt }]
+                volumeMounts: [{ name: consul-ca, mountPath: /etc/consul-ca, readOnly: true }]
+            volumes:
+              - name: consul-ca
+                secret: { secretName: {{secret}}, items: [{ key: ca.crt, path: ca.crt }] }
+            """;
+        return (hasCA ? $"{variables}\n{certificate}" : variables).ReplaceLineEndings("\n");
+    }
+}
