@@ -180,6 +180,6 @@ public sealed partial class ClusterGoneScenario
                 .Select(static token => token.At("AccessorID").GetString()!),
         ];
 
-    [GeneratedRegex("Invoke-ConsulApi acl/token/.*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("Remove-ConsulToken .*", RegexOptions.CultureInvariant)]
     private static partial Regex DeleteCommand();
 }

@@ -1,4 +1,4 @@
-using ConsulPets.Consul;
+using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Security;
 
 namespace ConsulPets.Model.Tests.Security;
