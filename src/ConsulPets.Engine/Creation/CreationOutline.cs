@@ -21,6 +21,11 @@ internal static class CreationOutline
             {
                 steps.Add(new("delete the volume", claim, "with all its data"));
             }
+
+            foreach (string secret in leftoverClaims.Count > 0 ? existingSecrets : [])
+            {
+                steps.Add(new("delete the Secret", secret, "it belongs to that data"));
+            }
         }
 
         foreach (string claim in deletingClaims)

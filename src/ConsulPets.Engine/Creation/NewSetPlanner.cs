@@ -62,6 +62,15 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
             deletesData,
             cancellationToken
         );
+        if (deletesData && manifest is null && !specification.Security.HasAnyFeature)
+        {
+            // A later -AdoptVolumes would take these Secrets for the protections of the new volumes.
+            PetSetSpecification earlierSet = specification with { Security = PetSetSecurity.All };
+            secrets = await cluster.TryAsync("cannot read the Secrets of the earlier set", () =>
+                new PetSetSecrets(cluster.Api).FindAsync(earlierSet, null, replacesSecrets: true, cancellationToken)
+            ) ?? [];
+        }
+
         bool takesOver;
         try
         {

@@ -95,6 +95,20 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Fact]
+    public void Open_set_deletes_the_Secrets_of_the_volumes_that_it_purges()
+    {
+        const string Create = "New-ConsulPetSet consul -Image hashicorp/consul:1.22.7 -Force @kube -Confirm:$false";
+        Set.RecreatesPods = false;
+        RemoveServers();
+        Shell.Ok($"{Create} -AdoptVolumes -Secure");
+        RemoveServers();
+
+        Shell.Ok($"{Create} -PurgeVolumes -Insecure");
+
+        Assert.Null(FindData("secrets", "consul-server-secrets"));
+    }
+
+    [Fact]
     public void Mesh_cannot_be_turned_off_while_the_servers_issue_certificates_to_agents()
     {
         const string Settings = "@{ connect = @{ enabled = $false }; auto_encrypt = @{ allow_tls = $true } }";
