@@ -66,28 +66,39 @@ internal static class UserFile
     /// <exception cref="InvalidTextException">The content is not valid text.</exception>
     public static string Decode(byte[] content)
     {
-        using var reader = new StreamReader(new MemoryStream(content), StrictUtf8);
-        string text;
+        using var text = new StringWriter();
+        Decode(new MemoryStream(content), text);
+        return text.ToString();
+    }
+
+    /// <summary>Decodes in the same way, but piece by piece, for a text that can be large.</summary>
+    /// <exception cref="InvalidTextException">The content is not valid text.</exception>
+    public static void Decode(Stream content, TextWriter output)
+    {
+        using var reader = new StreamReader(content, StrictUtf8);
+        Span<char> buffer = stackalloc char[4096];
         try
         {
-            text = reader.ReadToEnd();
+            while (reader.Read(buffer) is > 0 and int count)
+            {
+                ReadOnlySpan<char> text = buffer[..count];
+
+                // For UTF-16, StreamReader switches to a decoder that replaces invalid bytes instead of throwing.
+                bool hasReplacedBytes = reader.CurrentEncoding is not UTF8Encoding && text.Contains('\uFFFD');
+
+                // UTF-16 without a byte order mark can be valid UTF-8, in which every other character is NUL.
+                if (hasReplacedBytes || text.Contains('\0'))
+                {
+                    throw new InvalidTextException();
+                }
+
+                output.Write(text);
+            }
         }
         catch (DecoderFallbackException)
         {
             throw new InvalidTextException();
         }
-
-        // For UTF-16, StreamReader switches to a decoder that replaces invalid bytes instead of throwing.
-        bool hasReplacedBytes =
-            reader.CurrentEncoding is not UTF8Encoding && text.Contains('\uFFFD', StringComparison.Ordinal);
-
-        // UTF-16 without a byte order mark can be valid UTF-8, in which every other character is NUL.
-        if (hasReplacedBytes || text.Contains('\0', StringComparison.Ordinal))
-        {
-            throw new InvalidTextException();
-        }
-
-        return text;
     }
 
     /// <summary>Creates a file that only the current user can read.</summary>

@@ -63,7 +63,20 @@ internal sealed partial class ConsulClient
         }
 
         bool isAnonymous = token.TextOrNull("AccessorID") is null or AclToken.AnonymousAccessor;
-        return !isAnonymous && members.Where(static member => member.IsServer).All(MarksFilteredLists);
+        if (isAnonymous)
+        {
+            return false;
+        }
+
+        ObservedMember[] servers = [.. members.Where(static member => member.IsServer)];
+        if (servers.Length > 0)
+        {
+            return servers.All(MarksFilteredLists);
+        }
+
+        // ACLs hide the servers with their versions, so the list of members shows whether Consul marks such a list.
+        (_, bool isMarked) = await ReadMembersAsync(wan: false, cancellationToken);
+        return isMarked;
 
         static bool MarksFilteredLists(ObservedMember server) =>
             ConsulBuild.Parse(server.Build)?.Number is { } version && version >= new Version(1, 11);

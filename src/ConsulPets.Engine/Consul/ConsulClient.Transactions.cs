@@ -26,7 +26,7 @@ internal sealed partial class ConsulClient
         while (remainingNames.Length > 0)
         {
             ConsulResponse response = await TransactAsync(
-                "get",
+                static _ => "get",
                 remainingNames.Select(static name => new KeyEntry(name, [])),
                 scope,
                 cancellationToken
@@ -71,15 +71,19 @@ internal sealed partial class ConsulClient
     /// </returns>
     public async Task<bool?> WriteKeysAsync(
         IReadOnlyList<KeyEntry> keys,
-        bool deletes,
         KeyScope? scope,
         CancellationToken cancellationToken
     )
     {
         ConsulResponse response;
-        if (deletes || keys is not [{ EncodedSize: > KeyEntry.MaxTransactionBytes, FitsUrl: true } key])
+        if (keys is not [{ EncodedSize: > KeyEntry.MaxTransactionBytes, FitsUrl: true } key])
         {
-            response = await TransactAsync(deletes ? "delete-cas" : "cas", keys, scope, cancellationToken);
+            response = await TransactAsync(
+                static key => key.IsDeletion ? "delete-cas" : "cas",
+                keys,
+                scope,
+                cancellationToken
+            );
             return RejectsName(response)
                 ? null
                 : FindFailedOperations(response, "index is stale", "key:write").Count == 0;
@@ -117,7 +121,7 @@ internal sealed partial class ConsulClient
         };
 
     private Task<ConsulResponse> TransactAsync(
-        string verb,
+        Func<KeyEntry, string> getVerb,
         IEnumerable<KeyEntry> keys,
         KeyScope? scope,
         CancellationToken cancellationToken
@@ -127,7 +131,7 @@ internal sealed partial class ConsulClient
         {
             KV = new
             {
-                Verb = verb,
+                Verb = getVerb(key),
                 Key = key.Name,
                 key.Value,
                 key.Flags,

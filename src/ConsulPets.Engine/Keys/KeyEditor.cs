@@ -12,29 +12,34 @@ internal sealed class KeyEditor
     private readonly List<KeyEntry> writes = [];
     private readonly HashSet<string> ownKeyNames = [];
     private readonly DataSource source;
+    private readonly KeyEditKind kind;
     private readonly LiveKeyTarget target;
     private readonly KeyWriter writer;
     private readonly WriteBudget? budget;
     private readonly Action<string> onVerbose;
 
     /// <param name="description">The pet set or the address, as part of a sentence.</param>
-    public KeyEditor(DataSource source, string description, bool deletes, Action<string> onVerbose)
+    public KeyEditor(DataSource source, string description, KeyEditKind kind, Action<string> onVerbose)
     {
         this.source = source;
+        this.kind = kind;
         this.onVerbose = onVerbose;
         target = new LiveKeyTarget(source);
-        writer = new KeyWriter(target, SetState)
+        writer = new KeyWriter(target, SetResult)
         {
-            Deletes = deletes,
+            IsAllOrNothing = kind == KeyEditKind.Import,
 
             // Without a lost response, the equal content is from another client.
             AcceptsEqualKey = key => target.UnconfirmedWrites > 0 || !ownKeyNames.Contains(key.Name),
         };
-        budget = !deletes && source is { Cluster: { } cluster, Set: { } set } ? new WriteBudget(cluster, set) : null;
-        Report = new KeyEditReport(description, deletes);
+        budget = source is { Cluster: { } cluster, Set: { } set } ? new WriteBudget(cluster, set) : null;
+        Report = new KeyEditReport(description, kind);
     }
 
     public KeyEditReport Report { get; }
+
+    /// <summary>Counts a key that the caller has already found to be equal.</summary>
+    public void AddEqualKey(string name) => SetState(KeyState.Same, new KeyEntry(name, []));
 
     /// <summary>Compares the keys, and writes nothing.</summary>
     /// <param name="location">The location with which the source was opened.</param>
@@ -53,6 +58,11 @@ internal sealed class KeyEditor
                     && (origin.IsSameAs(location) || origin.IsSameAs(source.Location))
                     && !origin.HasOtherServersThan(source.Location);
                 KeyState state = edit.Compare(liveKey, isOwnSet, force, maxValueBytes);
+                if (kind == KeyEditKind.Import && state == KeyState.Missing)
+                {
+                    continue;
+                }
+
                 KeyEntry key = edit.ToEntry(liveKey);
                 SetState(state, key);
                 if (KeyEditReport.IsPending(state))
@@ -91,9 +101,14 @@ internal sealed class KeyEditor
     private async Task WriteBatchAsync(IReadOnlyList<KeyEntry> batch, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (Report.IsBlocked)
+        {
+            return;
+        }
+
         if (budget is not null)
         {
-            await budget.ReserveAsync(batch, cancellationToken);
+            await budget.ReserveAsync(batch.Where(static key => !key.IsDeletion), cancellationToken);
         }
 
         int earlierUnconfirmedWrites = target.UnconfirmedWrites;
@@ -126,9 +141,12 @@ internal sealed class KeyEditor
         return limit ?? long.MaxValue;
     }
 
+    private void SetResult(KeyState state, KeyEntry key) =>
+        SetState(state == KeyState.Restored && key.IsDeletion ? KeyState.Deleted : state, key);
+
     private void SetState(KeyState state, KeyEntry key)
     {
         Report[key.Name] = state;
-        onVerbose($"{Report.GetLabel(state)}: {key}");
+        onVerbose($"{KeyEditReport.GetLabel(state)}: {key}");
     }
 }

@@ -19,16 +19,118 @@ internal sealed class KeyReader(DataSource source)
         return keys is null ? await FindByTransactionAsync(name, cancellationToken) : keys.FirstOrDefault();
     }
 
-    /// <summary>
-    /// Returns the keys that match a pattern with wildcards. The batches follow the order of the names, and each batch
-    /// is read only when the caller asks for it.
-    /// </summary>
-    public async IAsyncEnumerable<KeyBatch> ReadBatchesAsync(
+    /// <summary>Returns the keys that match a pattern, and then fails if ACLs can have hidden one.</summary>
+    public async IAsyncEnumerable<KeyEntry> ReadCompletelyAsync(
         KeyPattern pattern,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        KeyRange scope = KeyRange.Around(pattern.Prefix);
+        if (!pattern.HasWildcard)
+        {
+            // Consul denies the request for a single key instead of hiding the key.
+            if (await FindAsync(pattern.Prefix, cancellationToken) is { } onlyKey)
+            {
+                yield return onlyKey;
+            }
+
+            yield break;
+        }
+
+        await foreach (KeyEntry key in ReadAllAsync(pattern.Prefix, pattern.Matches, cancellationToken))
+        {
+            yield return key;
+        }
+
+        if (await CheckCompleteAsync(pattern.Prefix, cancellationToken) is { } error)
+        {
+            throw error;
+        }
+    }
+
+    /// <summary>Returns the matching keys in the order of their names. A key that cannot be read is an error.</summary>
+    /// <inheritdoc cref="ReadBatchesAsync"/>
+    public async IAsyncEnumerable<KeyEntry> ReadAllAsync(
+        string prefix,
+        Func<string, bool> isMatch,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        await foreach (KeyBatch batch in ReadBatchesAsync(prefix, isMatch, cancellationToken))
+        {
+            foreach (KeyEntry key in await CompleteAsync(batch, onUnreadable: null, cancellationToken))
+            {
+                yield return key;
+            }
+        }
+    }
+
+    /// <summary>Returns all keys of a batch, sorted by name.</summary>
+    /// <param name="onUnreadable">Receives the error for a key that cannot be read. Null to throw that error.</param>
+    public async Task<IEnumerable<KeyEntry>> CompleteAsync(
+        KeyBatch batch,
+        Action<ConsulPetsException>? onUnreadable,
+        CancellationToken cancellationToken
+    )
+    {
+        List<KeyEntry> keys = [.. batch.Keys];
+        foreach (string name in batch.UnreadNames)
+        {
+            try
+            {
+                if (await FindByTransactionAsync(name, cancellationToken) is { } key)
+                {
+                    keys.Add(key);
+                }
+            }
+            catch (ConsulPetsException exception) when (onUnreadable is not null && !exception.EndsCommand)
+            {
+                onUnreadable(exception);
+            }
+        }
+
+        return keys.OrderBy(static key => key.Name, StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns an error if ACLs can have hidden a key from the lists so far. Otherwise, null.</summary>
+    public async Task<ConsulPetsException?> CheckCompleteAsync(string prefix, CancellationToken cancellationToken)
+    {
+        string keys = prefix.Length == 0 ? "keys" : $"keys that start with '{new KeyEntry(prefix, [])}'";
+        if (IsFiltered)
+        {
+            return new ConsulPetsException(
+                ErrorId.ConsulResultsFiltered,
+                $"ACLs hide some {keys} in {source.Name}.",
+                "Use -Token to specify a token that can read all of these keys, or specify a longer prefix.",
+                source.Name
+            );
+        }
+
+        if (await source.Agent.CanDetectFilteringAsync(source.Consul.Members, cancellationToken))
+        {
+            return null;
+        }
+
+        return new ConsulPetsException(
+            ErrorId.ConsulResultsFiltered,
+            $"ACLs can hide {keys} in {source.Name}. "
+                + "Consul reports hidden keys only to a request with a token, and only from version 1.11 on.",
+            "Use -Token to specify a token that can read these keys. Before Consul 1.11, use a management token.",
+            source.Name
+        );
+    }
+
+    /// <summary>
+    /// Returns the matching keys. The batches follow the order of the names, and each batch is read only when the
+    /// caller asks for it.
+    /// </summary>
+    /// <param name="prefix">The text with which each matching name starts.</param>
+    public async IAsyncEnumerable<KeyBatch> ReadBatchesAsync(
+        string prefix,
+        Func<string, bool> isMatch,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        KeyRange scope = KeyRange.Around(prefix);
         string[]? names = await ListNamesAsync(scope, string.Empty, cancellationToken);
         if (names is null)
         {
@@ -41,10 +143,10 @@ internal sealed class KeyReader(DataSource source)
         while (batches.ReadCount < names.Length)
         {
             await source.RequireFreeMemoryAsync(batches.EstimateSize(1), cancellationToken);
-            KeySelection selection = batches.SelectNext(source.FreeMemory, scope, pattern.Matches);
+            KeySelection selection = batches.SelectNext(source.FreeMemory, scope, isMatch);
             KeyBatch batch = await source.ReadAsync(
                 batches.EstimateSize(selection.KeyCount),
-                agent => ReadBatchAsync(agent, selection, pattern, cancellationToken),
+                agent => ReadBatchAsync(agent, selection, isMatch, cancellationToken),
                 cancellationToken
             );
 
@@ -104,7 +206,7 @@ internal sealed class KeyReader(DataSource source)
     private async Task<KeyBatch> ReadBatchAsync(
         ConsulClient agent,
         KeySelection selection,
-        KeyPattern pattern,
+        Func<string, bool> isMatch,
         CancellationToken cancellationToken
     )
     {
@@ -119,7 +221,7 @@ internal sealed class KeyReader(DataSource source)
             {
                 if (list is not null)
                 {
-                    keys.AddRange(list.Where(key => pattern.Matches(key.Name)));
+                    keys.AddRange(list.Where(key => isMatch(key.Name)));
                     unreadNames.RemoveAll(range.Contains);
                 }
             }

@@ -25,8 +25,8 @@ internal sealed class KeyWriter(IKeyTarget target, Action<KeyState, KeyEntry> re
 {
     private long? maxValueBytes;
 
-    /// <summary>Whether a write deletes its key.</summary>
-    public bool Deletes { get; init; }
+    /// <summary>Whether a key that has changed also stops the other keys of its transaction.</summary>
+    public bool IsAllOrNothing { get; init; }
 
     /// <summary>Returns whether a rejected write counts as done if the key already has its content.</summary>
     public Func<KeyEntry, bool> AcceptsEqualKey { get; init; } = static _ => true;
@@ -39,7 +39,7 @@ internal sealed class KeyWriter(IKeyTarget target, Action<KeyState, KeyEntry> re
         while (writes.Count > 0)
         {
             isWritten = await target.SendAsync(
-                (consul, scope) => consul.WriteKeysAsync(writes, Deletes, scope, cancellationToken),
+                (consul, scope) => consul.WriteKeysAsync(writes, scope, cancellationToken),
                 cancellationToken
             );
             if (isWritten is true or null)
@@ -47,13 +47,21 @@ internal sealed class KeyWriter(IKeyTarget target, Action<KeyState, KeyEntry> re
                 break;
             }
             Dictionary<string, KeyEntry> liveKeys = await ReadAsync([.. writes], cancellationToken);
+            bool hasSkippedKey = false;
             foreach (KeyEntry key in writes.ToArray())
             {
-                if (KeyRestoreRules.ClassifyRejection(key, liveKeys.GetValueOrDefault(key.Name), Deletes) is { } state)
+                if (KeyRestoreRules.ClassifyRejection(key, liveKeys.GetValueOrDefault(key.Name)) is { } state)
                 {
-                    report(state == KeyState.Restored && !AcceptsEqualKey(key) ? KeyState.Conflict : state, key);
+                    KeyState result = state == KeyState.Restored && !AcceptsEqualKey(key) ? KeyState.Conflict : state;
+                    report(result, key);
                     writes.Remove(key);
+                    hasSkippedKey |= result != KeyState.Restored;
                 }
+            }
+
+            if (IsAllOrNothing && hasSkippedKey)
+            {
+                return;
             }
         }
 

@@ -18,6 +18,9 @@ internal sealed record KeyEntry(string Name, byte[] Value)
     public const int MaxTransactionOperations = 64;
     public const int MaxTransactionBytes = 512 * 1024;
 
+    /// <summary>The limit for a name from the user. A transaction has room for such a name.</summary>
+    public const int MaxNameLength = 65_536;
+
     // Field names, numbers, and the scope.
     private const int OperationBytes = 320;
 
@@ -36,6 +39,9 @@ internal sealed record KeyEntry(string Name, byte[] Value)
     public long Index { get; init; }
 
     public bool IsLocked { get; init; }
+
+    /// <summary>Whether a write deletes the key.</summary>
+    public bool IsDeletion { get; init; }
 
     /// <summary>Whether Consul rejects the name, so that its entry is unknown.</summary>
     public bool IsRejected { get; init; }

@@ -2,7 +2,7 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Keys;
 
-/// <summary>A key that Set-ConsulKey writes, or that Remove-ConsulKey deletes.</summary>
+/// <summary>A key that a command writes or deletes.</summary>
 /// <param name="Value">Null to delete the key.</param>
 /// <param name="Flags">Null to keep the flags that the key has.</param>
 internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags = null)
@@ -45,9 +45,14 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
 
     /// <summary>Returns the operation for a transaction, which fails if the key changes after this call.</summary>
     public KeyEntry ToEntry(KeyEntry? currentKey) =>
-        new(Name, Value ?? []) { Flags = Flags ?? currentKey?.Flags ?? 0, Index = currentKey?.Index ?? 0 };
+        new(Name, Value ?? [])
+        {
+            Flags = Flags ?? currentKey?.Flags ?? 0,
+            Index = currentKey?.Index ?? 0,
+            IsDeletion = Value is null,
+        };
 
-    /// <summary>Returns New or Changed if the command can write or delete the key, and otherwise the reason.</summary>
+    /// <summary>Returns New, Changed, or Unwanted if the command can change the key, and otherwise the reason.</summary>
     /// <param name="isOwnSet">Whether the target is the set from which the key was read.</param>
     public KeyState Compare(KeyEntry? currentKey, bool isOwnSet, bool force, long maxValueBytes)
     {
@@ -98,6 +103,11 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
             return state;
         }
 
-        return currentKey!.IsLocked && !force ? KeyState.Locked : KeyState.Changed;
+        if (currentKey!.IsLocked && !force)
+        {
+            return KeyState.Locked;
+        }
+
+        return Value is null ? KeyState.Unwanted : KeyState.Changed;
     }
 }

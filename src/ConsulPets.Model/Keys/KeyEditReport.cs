@@ -2,9 +2,22 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Keys;
 
+/// <summary>What a command does with its keys.</summary>
+internal enum KeyEditKind
+{
+    /// <summary>Writes each key that it can.</summary>
+    Write,
+
+    /// <summary>Deletes each key that it can.</summary>
+    Delete,
+
+    /// <summary>Writes and deletes keys as one change, and stops if it must skip a key.</summary>
+    Import,
+}
+
 /// <summary>The state of each key of one target, as a plan and as a result. It never shows a value.</summary>
 /// <param name="target">The pet set or the address, as part of a sentence.</param>
-internal sealed class KeyEditReport(string target, bool deletes)
+internal sealed class KeyEditReport(string target, KeyEditKind kind)
 {
     private static readonly Dictionary<KeyState, (string Label, string Problem, string Action)> Refusals = new()
     {
@@ -59,42 +72,79 @@ internal sealed class KeyEditReport(string target, bool deletes)
 
     public bool HasPendingKeys => states.Values.Any(IsPending);
 
+    /// <summary>Whether an import has met a key that it must skip, so that it changes no more keys.</summary>
+    public bool IsBlocked { get; private set; }
+
+    public bool HasPendingDeletions => states.ContainsValue(KeyState.Unwanted);
+
+    private string Verb =>
+        kind switch
+        {
+            KeyEditKind.Write => "write",
+            KeyEditKind.Delete => "delete",
+            _ => "change",
+        };
+
     public KeyState this[string name]
     {
         get => states[name];
-        set => states[name] = value;
+        set
+        {
+            states[name] = value;
+            IsBlocked |= kind == KeyEditKind.Import && Refusals.ContainsKey(value);
+        }
     }
 
     /// <summary>Returns whether the command still has to write or delete a key.</summary>
-    public static bool IsPending(KeyState state) => state is KeyState.New or KeyState.Changed;
+    public static bool IsPending(KeyState state) => state is KeyState.New or KeyState.Changed or KeyState.Unwanted;
 
     /// <summary>Returns whether a key is as the user wants it.</summary>
-    public static bool IsDone(KeyState state) => state is KeyState.Restored or KeyState.Same;
+    public static bool IsDone(KeyState state) => state is KeyState.Restored or KeyState.Deleted or KeyState.Same;
 
     /// <summary>Returns the names of the keys in some states, in the order of the input.</summary>
     public IEnumerable<string> GetNames(Func<KeyState, bool> isSelected) =>
         states.Where(key => isSelected(key.Value)).Select(static key => key.Key);
 
-    public string GetLabel(KeyState state) =>
+    public static string GetLabel(KeyState state) =>
         state switch
         {
             KeyState.New => "new",
-            KeyState.Changed => deletes ? "delete" : "changed",
+            KeyState.Changed => "changed",
+            KeyState.Unwanted => "delete",
             KeyState.Same => "equal",
-            KeyState.Restored => deletes ? "deleted" : "written",
+            KeyState.Restored => "written",
+            KeyState.Deleted => "deleted",
             KeyState.Unconfirmed => "unknown, because Consul did not respond",
             _ => $"skipped, {Refusals[state].Label}",
         };
 
-    public string DescribePlan() =>
-        $"{(deletes ? "Delete keys from" : "Write keys to")} {target}:{ListKeys(states, GetLabel)}";
+    public string DescribePlan()
+    {
+        string action = kind switch
+        {
+            KeyEditKind.Write => "Write keys to",
+            KeyEditKind.Delete => "Delete keys from",
+            _ => "Import keys into",
+        };
+        return $"{action} {target}:{ListKeys(states, GetLabel)}";
+    }
 
     /// <summary>Returns how many keys were written or deleted.</summary>
     public string DescribeCount()
     {
         KeyTally tally = Count(states);
-        string count = tally.FormatCount(KeyState.Restored);
-        string result = deletes ? $"Deleted {count} from {target}." : $"Wrote {count} to {target}.";
+        string deletion = $"Deleted {tally.FormatCount(KeyState.Deleted)}";
+        if (kind == KeyEditKind.Delete)
+        {
+            return $"{deletion} from {target}.";
+        }
+
+        string result = $"Wrote {tally.FormatCount(KeyState.Restored)} to {target}.";
+        if (tally[KeyState.Deleted] > 0)
+        {
+            result += $" {deletion}.";
+        }
+
         return tally[KeyState.Same] == 0 ? result : $"{result} Already equal: {tally.FormatCount(KeyState.Same)}.";
     }
 
@@ -103,9 +153,19 @@ internal sealed class KeyEditReport(string target, bool deletes)
     {
         Dictionary<string, KeyState> remainingKeys = states
             .Where(static key => !IsDone(key.Value))
-            .ToDictionary(static key => key.Key, static key => IsPending(key.Value) ? KeyState.New : key.Value);
-        string pendingLabel = $"not {GetLabel(KeyState.Restored)}";
-        return DescribeCount() + ListKeys(remainingKeys, state => IsPending(state) ? pendingLabel : GetLabel(state));
+            .ToDictionary(
+                static key => key.Key,
+                static key => key.Value == KeyState.Changed ? KeyState.New : key.Value
+            );
+        return DescribeCount() + ListKeys(remainingKeys, GetRemainingLabel);
+
+        static string GetRemainingLabel(KeyState state) =>
+            state switch
+            {
+                KeyState.New => "not written",
+                KeyState.Unwanted => "not deleted",
+                _ => GetLabel(state),
+            };
     }
 
     /// <summary>Returns an error for each key that was skipped.</summary>
@@ -115,11 +175,21 @@ internal sealed class KeyEditReport(string target, bool deletes)
         let refusal = Refusals[key.Value]
         select new ConsulPetsException(
             key.Value == KeyState.Missing ? ErrorId.KeyNotFound : ErrorId.KeyNotChanged,
-            $"Cannot {(deletes ? "delete" : "write")} the key '{new KeyEntry(key.Key, [])}' of {target}, "
+            $"Cannot {Verb} the key '{new KeyEntry(key.Key, [])}' of {target}, "
                 + $"because {refusal.Problem}.{DescribeName(key.Key, key.Value)}",
             refusal.Action,
             key.Key
         );
+
+    /// <summary>Throws the error for the first key that blocks an import.</summary>
+    /// <exception cref="ConsulPetsException">KeyNotChanged.</exception>
+    public void ThrowIfBlocked()
+    {
+        if (IsBlocked)
+        {
+            throw CreateErrors().First();
+        }
+    }
 
     private static string? DescribeName(string name, KeyState state)
     {

@@ -42,14 +42,14 @@ internal static class KeyRestoreRules
     /// Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.
     /// </summary>
     /// <returns>Null if another key of the transaction was the reason.</returns>
-    public static KeyState? ClassifyRejection(KeyEntry write, KeyEntry? currentKey, bool deletes = false)
+    public static KeyState? ClassifyRejection(KeyEntry write, KeyEntry? currentKey)
     {
         if (currentKey is { IsRejected: true })
         {
             return KeyState.Rejected;
         }
 
-        if (deletes ? currentKey is null : write.HasContentOf(currentKey))
+        if (write.IsDeletion ? currentKey is null : write.HasContentOf(currentKey))
         {
             return KeyState.Restored;
         }

@@ -7,6 +7,7 @@ internal enum KeyState
 {
     New,
     Changed,
+    Unwanted,
     Same,
     Locked,
     Unsupported,
@@ -14,6 +15,7 @@ internal enum KeyState
     Rejected,
     Conflict,
     Restored,
+    Deleted,
     Missing,
     TooLarge,
     Unconfirmed,

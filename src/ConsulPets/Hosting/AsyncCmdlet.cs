@@ -289,6 +289,23 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
             MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference")
         );
 
+    /// <summary>Returns whether PowerShell would show the plan of a command whose impact is Medium.</summary>
+    private protected bool IsWhatIfOrConfirm()
+    {
+        if (IsWhatIf())
+        {
+            return true;
+        }
+
+        if (MyInvocation.BoundParameters.TryGetValue("Confirm", out object? confirm))
+        {
+            return LanguagePrimitives.IsTrue(confirm);
+        }
+
+        bool isValid = LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact);
+        return isValid && impact is ConfirmImpact.Low or ConfirmImpact.Medium;
+    }
+
     // This method loads the engine. If that fails, the caller must be able to end the command.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static Task RunInFolderAsync(string folder, Func<Task> body)

@@ -32,9 +32,9 @@ public sealed class KeyEditTests
     [InlineData("too large", "red", "", "TooLarge")]
     [InlineData("blue", "blue", "rejected", "Rejected")]
     [InlineData(null, null, "", "Missing")]
-    [InlineData(null, "", "", "Changed")]
+    [InlineData(null, "", "", "Unwanted")]
     [InlineData(null, "", "locked", "Locked")]
-    [InlineData(null, "red", "locked force", "Changed")]
+    [InlineData(null, "red", "locked force", "Unwanted")]
     [InlineData(null, "red", "stale force", "Conflict")]
     [InlineData(null, "", "rejected", "Rejected")]
     public void State_follows_from_the_live_key(string? value, string? liveValue, string facts, string expected)

@@ -2,7 +2,7 @@ namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Creates the errors of a manifest, with their position in the text.</summary>
 /// <param name="source">The path of the file, or "the input".</param>
-internal sealed class ManifestErrors(string source)
+internal sealed class ManifestErrors(string source) : IYamlErrors
 {
     /// <summary>The name of the text if it is not from a file.</summary>
     public const string Input = "the input";

@@ -19,21 +19,24 @@ internal sealed class ManifestReader
     ]);
 
     private readonly string text;
-    private readonly ManifestErrors errors;
+    private readonly IYamlErrors errors;
+    private readonly bool allowsTemplateText;
     private readonly List<ManifestNode> documents = [];
     private readonly Stack<(ManifestNode Node, ManifestScalar? Key)> openContainers = new();
     private readonly Dictionary<string, ManifestNode> anchors = new(StringComparer.Ordinal);
     private long line = 1;
     private long column = 1;
 
-    private ManifestReader(string text, ManifestErrors errors)
+    private ManifestReader(string text, IYamlErrors errors, bool allowsTemplateText)
     {
         this.text = text;
         this.errors = errors;
+        this.allowsTemplateText = allowsTemplateText;
     }
 
+    /// <param name="allowsTemplateText">Whether a value without quotation marks can contain '{{'.</param>
     /// <exception cref="ConsulPetsException">ManifestInvalid, ManifestNotRendered, ManifestTooLarge.</exception>
-    public static IReadOnlyList<ManifestNode> Read(string text, ManifestErrors errors)
+    public static IReadOnlyList<ManifestNode> Read(string text, IYamlErrors errors, bool allowsTemplateText = false)
     {
         if (text.Length > UserFile.MaxLength)
         {
@@ -45,13 +48,13 @@ internal sealed class ManifestReader
         }
 
         RefuseControlCharacters(text, errors);
-        var reader = new ManifestReader(text, errors);
+        var reader = new ManifestReader(text, errors, allowsTemplateText);
         reader.Parse();
         return reader.documents;
     }
 
     // YAML forbids these characters, and kubectl refuses them. YamlDotNet accepts them in values.
-    private static void RefuseControlCharacters(string text, ManifestErrors errors)
+    private static void RefuseControlCharacters(string text, IYamlErrors errors)
     {
         int index = text.AsSpan().IndexOfAny(ControlCharacters);
         if (index < 0)
@@ -157,7 +160,7 @@ internal sealed class ManifestReader
     {
         bool isPlain = scalar.Style == ScalarStyle.Plain;
         CheckTag(scalar, "str", "int", "float", "bool", "null");
-        if (isPlain && scalar.Value.Contains("{{", StringComparison.Ordinal))
+        if (isPlain && !allowsTemplateText && scalar.Value.Contains("{{", StringComparison.Ordinal))
         {
             throw errors.CreateNotRenderedError(line, column);
         }
@@ -230,7 +233,12 @@ internal sealed class ManifestReader
 
         if (!map.TryAdd(new ManifestEntry(pendingKey, node)))
         {
-            throw errors.CreateInvalidError(pendingKey, $"the key '{Shorten(pendingKey.Text)}' is used twice");
+            int firstLine = map.FindEntry(pendingKey.Text)!.Key.Line;
+            throw errors.CreateInvalidError(
+                pendingKey.Line,
+                pendingKey.Column,
+                $"the key '{Shorten(pendingKey.Text)}' is used twice, first in line {firstLine}"
+            );
         }
 
         openContainers.Push((map, null));
@@ -240,7 +248,7 @@ internal sealed class ManifestReader
     private ConsulPetsException CreateInvalidKeyError(ManifestMap map, ManifestNode node) =>
         map.IsFlow && text.AsSpan(map.Start).StartsWith("{{", StringComparison.Ordinal)
             ? errors.CreateNotRenderedError(map.Line, map.Column)
-            : errors.CreateInvalidError(node, "a key must be a string, not a mapping or a list");
+            : errors.CreateInvalidError(node.Line, node.Column, "a key must be a string, not a mapping or a list");
 
     // The message omits the tag, because YAML reads a password that starts with '!' as a tag.
     private void CheckTag(NodeEvent node, params string[] allowedTags)
@@ -250,7 +258,7 @@ internal sealed class ManifestReader
             throw errors.CreateInvalidError(
                 line,
                 column,
-                "Kubernetes does not support this tag. If the value starts with '!', put it in quotation marks"
+                "this tag is not supported. If the value starts with '!', put it in quotation marks"
             );
         }
     }

@@ -115,16 +115,15 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         var reader = new KeyReader(source);
         List<KeyPattern> earlierPatterns = [];
         List<ConsulPetsException> deferredErrors = [];
-        foreach (string text in Key.Select(KeyInput.RequireShortName))
+        foreach (string text in Key)
         {
-            // With an empty variable, "$prefix/*" must not select all keys.
-            bool lacksPrefix = text is ['/', '*' or '?', ..];
-            var pattern = new KeyPattern(lacksPrefix ? text : await TrimSlashAsync(source, text));
+            KeyPattern pattern = await ParsePatternAsync(source, text);
             if (pattern.HasWildcard)
             {
-                await foreach (KeyBatch batch in reader.ReadBatchesAsync(pattern, StopToken))
+                await foreach (KeyBatch batch in reader.ReadBatchesAsync(pattern.Prefix, pattern.Matches, StopToken))
                 {
-                    await WriteNewKeysAsync(await CompleteBatchAsync(reader, batch, deferredErrors));
+                    // The errors come last, so that the other keys arrive even with -ErrorAction Stop.
+                    await WriteNewKeysAsync(await reader.CompleteAsync(batch, deferredErrors.Add, StopToken));
                 }
             }
             else
@@ -159,47 +158,5 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
                 where !earlierPatterns.Any(pattern => pattern.Matches(key.Name))
                 select new ConsulKey(key, source.Location)
             );
-    }
-
-    // Returns all keys of a batch, sorted by name. The error for an unreadable key is deferred, so that the other keys
-    // arrive even with -ErrorAction Stop.
-    private async Task<IEnumerable<KeyEntry>> CompleteBatchAsync(
-        KeyReader reader,
-        KeyBatch batch,
-        List<ConsulPetsException> deferredErrors
-    )
-    {
-        List<KeyEntry> keys = [.. batch.Keys];
-        foreach (string name in batch.UnreadNames)
-        {
-            try
-            {
-                if (await reader.FindByTransactionAsync(name, StopToken) is { } key)
-                {
-                    keys.Add(key);
-                }
-            }
-            catch (ConsulPetsException exception) when (!exception.EndsCommand)
-            {
-                deferredErrors.Add(exception);
-            }
-        }
-
-        return keys.OrderBy(static key => key.Name, StringComparer.Ordinal);
-    }
-
-    private static ConsulPetsException CreateNotFoundError(KeyPattern pattern, DataSource source)
-    {
-        ShellCommand location = source.Set is { } set
-            ? ShellCommand.Create($"-PetSet {set.Workload.Name}")
-            : ShellCommand.Create($"-Address {source.Address}");
-        var key = new KeyEntry(pattern.Prefix, []);
-        Advice advice = key.IsShownWhole
-            ? Advice.Run(
-                "Check the case. To list the keys that start with this name",
-                $"Get-ConsulKey {pattern.Text + "*"} {location}"
-            )
-            : new Advice("Check that the command gets the name of a key, and not a value or a whole file.");
-        return new(ErrorId.KeyNotFound, $"{source.Name} has no key '{key}'.", advice, pattern.Prefix);
     }
 }

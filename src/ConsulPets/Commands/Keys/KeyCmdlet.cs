@@ -2,6 +2,7 @@ using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Hosting;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
 
@@ -94,5 +95,52 @@ public abstract class KeyCmdlet : DataCmdlet
         }
 
         return keepsSlash ? name : name[1..];
+    }
+
+    private protected async Task<KeyPattern> ParsePatternAsync(DataSource source, string text)
+    {
+        KeyInput.RequireShortName(text);
+
+        // With an empty variable, "$prefix/*" must not select all keys.
+        bool lacksPrefix = text is ['/', '*' or '?', ..];
+        return new KeyPattern(lacksPrefix ? text : await TrimSlashAsync(source, text));
+    }
+
+    /// <summary>Refuses a pipeline. PowerShell would bind the namespace of a pet set, but not its name.</summary>
+    private protected void RefusePipelineInput()
+    {
+        if (MyInvocation.ExpectingInput)
+        {
+            throw ErrorRecords.InvalidArgument(
+                $"{MyInvocation.MyCommand.Name} takes no input from the pipeline.",
+                "Specify the file with -Path, and the pet set with -PetSet.",
+                MyInvocation.MyCommand.Name
+            );
+        }
+    }
+
+    private protected static ConsulPetsException CreateNotFoundError(KeyPattern pattern, DataSource source)
+    {
+        ShellCommand location = source.Set is { } set
+            ? ShellCommand.Create($"-PetSet {set.Workload.Name}")
+            : ShellCommand.Create($"-Address {source.Address}");
+        if (pattern.HasWildcard)
+        {
+            return new ConsulPetsException(
+                ErrorId.KeyNotFound,
+                $"No key of {source.Name} matches '{KeyInput.Show(pattern.Text)}'.",
+                Advice.Run("Check the case. To list all keys", $"Get-ConsulKey {location}"),
+                pattern.Text
+            );
+        }
+
+        var key = new KeyEntry(pattern.Prefix, []);
+        Advice advice = key.IsShownWhole
+            ? Advice.Run(
+                "Check the case. To list the keys that start with this name",
+                $"Get-ConsulKey {pattern.Text + "*"} {location}"
+            )
+            : new Advice("Check that the command gets the name of a key, and not a value or a whole file.");
+        return new(ErrorId.KeyNotFound, $"{source.Name} has no key '{key}'.", advice, pattern.Prefix);
     }
 }

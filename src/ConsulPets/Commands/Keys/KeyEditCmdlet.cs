@@ -9,16 +9,11 @@ namespace ConsulPets.Commands;
 /// A command that writes or deletes keys. It first collects all its input, so that it asks once, and so that invalid
 /// input changes nothing. It records no Events, because a key is data, and not a part of the set.
 /// </summary>
-public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
+public abstract class KeyEditCmdlet : KeyCmdlet
 {
-    // The objects for one key, beside its name and its value.
-    private const int BytesPerKey = 500;
-
-    private static readonly long MaxInputBytes = Math.Min(1L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
-
     private readonly Dictionary<DataLocation, List<KeyEdit>> editsByTarget = [];
     private readonly HashSet<DataLocation> origins = [];
-    private long inputBytes;
+    private readonly KeyMemory memory = new();
 
     [Parameter]
     public SwitchParameter Force { get; set; }
@@ -26,6 +21,8 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
     private protected sealed override bool CollectsInput => true;
 
     private protected sealed override string Activity => "Changing the keys of";
+
+    private protected abstract KeyEditKind Kind { get; }
 
     private protected virtual bool WritesResults => false;
 
@@ -35,20 +32,10 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
     {
         BeginRecord();
         DescribeStop = () => $"{MyInvocation.MyCommand.Name} was stopped. Nothing was changed.";
-        List<KeyEditor> editors = [];
-        foreach ((DataLocation target, List<KeyEdit> edits) in editsByTarget)
+        List<KeyEditor> editors = await PlanAsync();
+        if (!await ConfirmPlanAsync(editors))
         {
-            editors.Add(await PlanAsync(target, edits));
-        }
-
-        bool needsPlan = editors.Exists(static editor => editor.Report.HasPendingKeys);
-        if (needsPlan || (editors.Count > 0 && await OnPipelineThreadAsync(IsWhatIf)))
-        {
-            string plan = string.Join('\n', editors.Select(static editor => editor.Report.DescribePlan()));
-            if (!await ConfirmAsync(plan, $"{plan}\nContinue?"))
-            {
-                return;
-            }
+            return;
         }
 
         await WriteKeysAsync(editors);
@@ -75,18 +62,7 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
     /// <param name="input">The object that the key is from, or null.</param>
     private protected void Add(KeyEdit edit, KeyInput? input)
     {
-        inputBytes += BytesPerKey + (edit.Name.Length * sizeof(char)) + (edit.Value?.Length ?? 0);
-        if (inputBytes > MaxInputBytes)
-        {
-            throw ErrorRecords.InvalidArgument(
-                FormattableString.Invariant(
-                    $"The keys need more than {MaxInputBytes >> 20} MiB of memory. Nothing was changed."
-                ),
-                "Split the input, for example by prefix, and run the command for each part.",
-                MyInvocation.MyCommand.Name
-            );
-        }
-
+        memory.Reserve(edit.Name, edit.Value?.Length ?? 0);
         DataLocation target = GetTarget(input);
         if (!editsByTarget.TryGetValue(target, out List<KeyEdit>? edits))
         {
@@ -100,7 +76,42 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
         }
     }
 
-    private async Task<KeyEditor> PlanAsync(DataLocation target, List<KeyEdit> edits)
+    /// <summary>Compares the input with the keys of each target, and writes nothing.</summary>
+    private protected virtual async Task<List<KeyEditor>> PlanAsync()
+    {
+        List<KeyEditor> editors = [];
+        foreach ((DataLocation target, List<KeyEdit> edits) in editsByTarget)
+        {
+            DataSource source = await OpenTargetAsync(target);
+            for (int index = 0; index < edits.Count; index++)
+            {
+                if (edits[index] is { HasExactName: false } edit)
+                {
+                    edits[index] = edit with { Name = await TrimSlashAsync(source, edit.Name) };
+                }
+            }
+
+            editors.Add(await PlanEditsAsync(source, target, edits));
+        }
+
+        return editors;
+    }
+
+    /// <summary>Returns whether the command continues with its writes.</summary>
+    private protected virtual async Task<bool> ConfirmPlanAsync(List<KeyEditor> editors)
+    {
+        bool hasPendingKeys = editors.Exists(static editor => editor.Report.HasPendingKeys);
+        bool needsPlan = hasPendingKeys || (editors.Count > 0 && await OnPipelineThreadAsync(IsWhatIf));
+        if (!needsPlan)
+        {
+            return true;
+        }
+
+        string plan = string.Join('\n', editors.Select(static editor => editor.Report.DescribePlan()));
+        return await ConfirmAsync(plan, $"{plan}\nContinue?");
+    }
+
+    private protected async Task<DataSource> OpenTargetAsync(DataLocation target)
     {
         DataSource source = await OpenSourceAsync(target, SpecifiedPetSet, ReadOrder.PreferLeader);
         bool isDefaultSet = source.Set is not null && target.PetSet is null;
@@ -119,18 +130,19 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
             RequireOwnServers(origin, target, source);
         }
 
-        for (int index = 0; index < edits.Count; index++)
-        {
-            if (edits[index] is { HasExactName: false } edit)
-            {
-                edits[index] = edit with { Name = await TrimSlashAsync(source, edit.Name) };
-            }
-        }
+        return source;
+    }
 
+    private protected async Task<KeyEditor> PlanEditsAsync(
+        DataSource source,
+        DataLocation target,
+        IEnumerable<KeyEdit> edits
+    )
+    {
         string description = source is { Cluster: { } cluster, Set: { } set }
             ? DescribePetSet(cluster, set.Workload)
             : $"Consul at '{source.Name}'";
-        var editor = new KeyEditor(source, description, deletes, LogVerbose);
+        var editor = new KeyEditor(source, description, Kind, LogVerbose);
         try
         {
             await editor.PlanAsync(KeyEdit.GetDistinct(edits), target, Force, StopToken);
@@ -151,6 +163,7 @@ public abstract class KeyEditCmdlet(bool deletes) : KeyCmdlet
             foreach (KeyEditor editor in editors)
             {
                 await editor.WriteAsync(StopToken);
+                editor.Report.ThrowIfBlocked();
             }
         }
         catch (ConsulPetsException exception)

@@ -10,9 +10,6 @@ namespace ConsulPets.Commands;
 /// <summary>A name, a key, a copy of a key, or a row. Each method refuses what it cannot read exactly.</summary>
 internal sealed class KeyInput(PSObject item)
 {
-    // A transaction has room for such a name.
-    private const int MaxNameLength = 65_536;
-
     private readonly TableRow row = new(item);
     private readonly ConsulKeyValue? key = item.BaseObject as ConsulKeyValue;
 
@@ -177,7 +174,7 @@ internal sealed class KeyInput(PSObject item)
         {
             throw Refuse(
                 $"The key '{Show(name)}' is from Consul's HTTP API or from 'consul kv export', so its value is Base64.",
-                "Pipe the keys from Get-ConsulKey, or use 'consul kv import'."
+                "Pipe the keys from Get-ConsulKey. To load the file of 'consul kv export', use Import-ConsulKey."
             );
         }
 
@@ -201,9 +198,11 @@ internal sealed class KeyInput(PSObject item)
             : RequireUnicode(RequireShortName(name), "name", name);
 
     public static string RequireShortName(string name) =>
-        name.Length > MaxNameLength
+        name.Length > KeyEntry.MaxNameLength
             ? throw Refuse(
-                FormattableString.Invariant($"The name '{Show(name)}' has more than {MaxNameLength:N0} characters."),
+                FormattableString.Invariant(
+                    $"The name '{Show(name)}' has more than {KeyEntry.MaxNameLength:N0} characters."
+                ),
                 "Check that the command gets the name of a key, and not a value or a whole file."
             )
             : name;

@@ -1,13 +1,14 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Hosting;
+using ConsulPets.Keys;
 
 namespace ConsulPets.Commands;
 
 /// <summary>Deletes exactly the named or piped keys from Consul's key/value store.</summary>
 [Cmdlet(VerbsCommon.Remove, "ConsulKey", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(void))]
-public sealed class RemoveConsulKeyCommand() : KeyEditCmdlet(deletes: true)
+public sealed class RemoveConsulKeyCommand : KeyEditCmdlet
 {
     // An array as the type would turn the name 007 into 7.
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true)]
@@ -15,6 +16,8 @@ public sealed class RemoveConsulKeyCommand() : KeyEditCmdlet(deletes: true)
     [AllowNull]
     [ArgumentCompleter(typeof(LiteralKeyCompleter))]
     public PSObject? Key { get; set; }
+
+    private protected override KeyEditKind Kind => KeyEditKind.Delete;
 
     private protected override void CollectInput()
     {

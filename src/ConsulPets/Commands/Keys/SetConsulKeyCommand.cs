@@ -8,7 +8,7 @@ namespace ConsulPets.Commands;
 /// <summary>Writes keys to Consul's key/value store.</summary>
 [Cmdlet(VerbsCommon.Set, "ConsulKey", SupportsShouldProcess = true)]
 [OutputType(typeof(ConsulKey))]
-public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
+public sealed class SetConsulKeyCommand : KeyEditCmdlet
 {
     private bool hasPipedValue;
     private bool hasEarlierRow;
@@ -33,6 +33,8 @@ public sealed class SetConsulKeyCommand() : KeyEditCmdlet(deletes: false)
 
     [Parameter]
     public SwitchParameter PassThru { get; set; }
+
+    private protected override KeyEditKind Kind => KeyEditKind.Write;
 
     private protected override bool WritesResults => PassThru;
 

@@ -142,15 +142,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             request.IsTransaction && content is not null ? await content.ReadAsByteArrayAsync(StopToken) : null;
         RequireForceToReplaceAll(transaction);
         string? file = OutFile is null ? null : await ResolvePathAsync(OutFile);
-        if (Directory.Exists(file) || (File.Exists(file) && !Force))
-        {
-            throw new ConsulPetsException(
-                ErrorId.OutFileExists,
-                $"'{file}' already exists.",
-                "Specify a new file, or use -Force to replace a file.",
-                file
-            );
-        }
+        FilePaths.RequireNew(file, Force);
 
         string sizeNote = content?.Headers.ContentLength is { } length
             ? FormattableString.Invariant($" with a {length}-byte body")
@@ -337,23 +329,6 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             object[] items = content as object[] ?? [content];
             await WriteAllAsync(items.Select(ApiContent.WithSafeView));
         }
-    }
-
-    // PowerShell asks by itself if $ConfirmPreference is at most this command's impact, which is Medium.
-    private bool IsWhatIfOrConfirm()
-    {
-        if (IsWhatIf())
-        {
-            return true;
-        }
-
-        if (MyInvocation.BoundParameters.TryGetValue("Confirm", out object? confirm))
-        {
-            return LanguagePrimitives.IsTrue(confirm);
-        }
-
-        bool isValid = LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact);
-        return isValid && impact is ConfirmImpact.Low or ConfirmImpact.Medium;
     }
 
     private void RequireForceToReplaceAll(byte[]? content)

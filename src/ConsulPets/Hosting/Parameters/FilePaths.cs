@@ -21,6 +21,20 @@ internal static class FilePaths
         );
     }
 
+    /// <summary>Refuses to replace a folder, or to replace a file without -Force. Any thread can call this.</summary>
+    public static void RequireNew(string? fullPath, bool force)
+    {
+        if (Directory.Exists(fullPath) || (File.Exists(fullPath) && !force))
+        {
+            throw new ConsulPetsException(
+                ErrorId.OutFileExists,
+                $"'{fullPath}' already exists.",
+                "Specify a new file, or use -Force to replace a file.",
+                fullPath
+            );
+        }
+    }
+
     /// <summary>
     /// Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.
     /// </summary>

@@ -1,0 +1,105 @@
+namespace ConsulPets.Keys;
+
+/// <summary>A key that differs between a folder or a file, and Consul.</summary>
+/// <param name="Edit">The write or the deletion that removes the difference.</param>
+/// <param name="CurrentSize">The size of the value in Consul. Null if the key does not exist there.</param>
+internal sealed record KeyDifference(ConsulKeyChange Change, KeyEdit Edit, int? CurrentSize = null);
+
+/// <summary>Decides what an import writes and deletes.</summary>
+internal static class KeyImportRules
+{
+    /// <summary>Returns the prefix as a folder, so that 'shop' never selects 'shopping/'. Empty for null.</summary>
+    /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
+    public static string ParsePrefix(string? text)
+    {
+        if (text is null)
+        {
+            return string.Empty;
+        }
+
+        string folder = text.EndsWith('/') ? text : $"{text}/";
+        string prefix = folder.StartsWith('/') ? folder[1..] : folder;
+
+        // An empty variable turns "$team/" into "/", and "apps/$team/" into "apps//".
+        bool hasEmptyPart = prefix.Length == 0 || folder.Contains("//", StringComparison.Ordinal);
+        if (hasEmptyPart || prefix.Contains('*'))
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"The prefix '{new KeyEntry(text, [])}' has {(hasEmptyPart ? "an empty part" : "a wildcard")}.",
+                "Specify the name of a folder of keys, for example: -Prefix shop/",
+                text
+            );
+        }
+
+        return prefix;
+    }
+
+    /// <summary>Returns whether an import skips a file or a folder with this name.</summary>
+    public static bool IsSkipped(string fileName) => fileName.StartsWith('.');
+
+    /// <summary>Refuses to prune if a mistake would delete all keys, or all keys of the prefix.</summary>
+    /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
+    public static void RequireCanPrune(KeySource source)
+    {
+        if (source.Prefix.Length == 0)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "-Prune needs -Prefix, which limits the keys that it can delete. Nothing was changed.",
+                "Specify the folder of keys that the import owns, for example: -Prefix shop/",
+                source.Path
+            );
+        }
+
+        if (source.Keys.Count == 0)
+        {
+            throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                $"'{source.Path}' has no keys, so -Prune would delete all keys of '{source.Prefix}'. "
+                    + "Nothing was changed.",
+                "Check the path. To delete all of these keys, pipe them from Get-ConsulKey to Remove-ConsulKey.",
+                source.Path
+            );
+        }
+    }
+
+    /// <summary>Returns what an import with -Prune does with a key of the prefix. Null if the key stays.</summary>
+    /// <param name="location">Where the key was read.</param>
+    public static KeyDifference? Compare(KeySource source, KeyEntry currentKey, DataLocation location)
+    {
+        int size = currentKey.Value.Length;
+        if (source.Keys.TryGetValue(currentKey.Name, out KeyEdit? edit))
+        {
+            bool isEqual = edit.ToEntry(currentKey).HasContentOf(currentKey);
+            return isEqual ? null : new KeyDifference(ConsulKeyChange.Changed, edit, size);
+        }
+
+        string relativeName = currentKey.Name[source.Prefix.Length..];
+        if (currentKey.IsLocked || relativeName.Split('/').Any(IsSkipped))
+        {
+            return null;
+        }
+
+        // The index keeps a key that a client locks after this read, also with -Force.
+        var deletion = new KeyEdit(currentKey.Name) { LastRead = (location, currentKey.Index) };
+        return new KeyDifference(ConsulKeyChange.Removed, deletion, size);
+    }
+
+    /// <summary>Returns the edits in the order in which a failure does the least harm.</summary>
+    /// <remarks>
+    /// Deletions come last. The largest value comes first, because a token without agent:read learns the servers' limit
+    /// only from a failed write.
+    /// </remarks>
+    public static IEnumerable<KeyEdit> OrderEdits(IEnumerable<KeyDifference> differences)
+    {
+        ILookup<bool, KeyEdit> editsByDeletion = differences.ToLookup(
+            static difference => difference.Change == ConsulKeyChange.Removed,
+            static difference => difference.Edit
+        );
+        IEnumerable<KeyEdit> writes = editsByDeletion[false].OrderByDescending(GetExcessBytes);
+        return writes.Concat(editsByDeletion[true]);
+
+        static int GetExcessBytes(KeyEdit edit) => Math.Max(0, edit.Value!.Length - KeyEntry.MaxTransactionBytes);
+    }
+}

@@ -1,0 +1,30 @@
+using System.Management.Automation;
+using ConsulPets.Completion;
+using ConsulPets.Engine.Keys;
+using ConsulPets.Keys;
+
+namespace ConsulPets.Commands;
+
+/// <summary>Compares the keys in Consul with a folder or a file.</summary>
+[Cmdlet(VerbsData.Compare, "ConsulKey")]
+[OutputType(typeof(ConsulKeyDifference))]
+public sealed class CompareConsulKeyCommand : KeyCmdlet
+{
+    [Parameter(Mandatory = true, Position = 0)]
+    [ValidateNotNullOrEmpty]
+    public string Path { get; set; } = string.Empty;
+
+    [Parameter(Position = 1)]
+    [ValidateNotNullOrEmpty]
+    [ArgumentCompleter(typeof(LiteralKeyCompleter))]
+    public string? Prefix { get; set; }
+
+    protected override async Task ProcessAsync()
+    {
+        RefusePipelineInput();
+        KeySource source = KeySourceReader.Read(await ResolvePathAsync(Path), Prefix, LogVerbose, StopToken);
+        DataSource target = await OpenSourceAsync(BoundLocation, PetSet, ReadOrder.PreferLeader);
+        KeyDifference[] differences = await new KeyComparer(target, source).CompareAllAsync(StopToken);
+        await WriteAllAsync(differences.Select(difference => new ConsulKeyDifference(difference, target.Location)));
+    }
+}
