@@ -16,6 +16,7 @@
     CompatiblePSEditions = @('Core')
     CmdletsToExport      = @(
         'Assert-ConsulPetSet'
+        'Compare-ConsulKey'
         'Compare-ConsulPetSet'
         'Compare-ConsulSnapshot'
         'Connect-ConsulPetSet'
@@ -23,6 +24,7 @@
         'Disable-ConsulBackup'
         'Disconnect-ConsulPetSet'
         'Enable-ConsulBackup'
+        'Export-ConsulKey'
         'Export-ConsulPetSet'
         'Export-ConsulReport'
         'Find-StalePet'
@@ -43,6 +45,7 @@
         'Get-ConsulSnapshot'
         'Get-ConsulSnapshotKey'
         'Get-ConsulToken'
+        'Import-ConsulKey'
         'Import-ConsulPetSet'
         'Invoke-ConsulApi'
         'Measure-ConsulSnapshot'

@@ -214,6 +214,12 @@ public enum ErrorId
     KeyringUnavailable,
 
     [ErrorKind(ErrorKind.InvalidData)]
+    KeySourceInvalid,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    KeySourceUnreadable,
+
+    [ErrorKind(ErrorKind.InvalidData)]
     KubeConfigInvalid,
 
     [ErrorKind(ErrorKind.ObjectNotFound)]

@@ -159,7 +159,10 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Invoke-ConsulApi kv/rights consul @kube -Method Put -Body 1");
         Assert.Equal("1", One(reader, "Get-ConsulKey r* consul @kube").Text("Value"));
         Ok(owner, "Set-ConsulKey other 2 -PetSet consul @kube");
+        Ok(reader, $"Export-ConsulKey other -Path '{ns.Folder}/keys.json' -PetSet consul @kube");
         Ok(owner, "Remove-ConsulKey other -PetSet consul @kube");
+        Ok(reader, $"Compare-ConsulKey '{ns.Folder}/keys.json' -PetSet consul @kube");
+        Ok(owner, $"Import-ConsulKey '{ns.Folder}/keys.json' -PetSet consul @kube");
         Assert.Equal("consul", One(reader, "Get-ConsulService -PetSet consul @kube").Text("Name"));
         Assert.All(Ok(owner, "Get-ConsulPet -PetSet consul @kube -Usage").Output, static server =>
             Assert.InRange(

@@ -48,6 +48,7 @@ public static class HazardTable
         "Set-ConsulAutopilot",
         "Invoke-ConsulApi",
         "Set-ConsulKey",
+        "Import-ConsulKey",
         "Remove-ConsulKey",
     ];
 
@@ -55,6 +56,7 @@ public static class HazardTable
         "They only write a local file.",
         "Save-ConsulSnapshot",
         "Save-ConsulDiagnostic",
+        "Export-ConsulKey",
         "Export-ConsulPetSet",
         "Export-ConsulReport"
     );
