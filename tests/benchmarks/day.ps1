@@ -1,6 +1,6 @@
 <#
 .SYNOPSIS
-Compares the local port, Get-ConsulKey, Set-ConsulKey, and Get-ConsulService with kubectl and consul, on a new set of three servers.
+Compares the local port, the commands for keys, and Get-ConsulService with kubectl and consul, on a new set of three servers.
 .DESCRIPTION
 Needs kubectl, consul, a built solution, and Pods that this machine reaches, as on the test cluster. Each time is a median after a warm-up.
 .PARAMETER Scale
@@ -8,7 +8,7 @@ Specifies the share of the keys, services, and bytes, such as 0.01.
 #>
 param(
     [Parameter(Mandatory)] [string] $Image,
-    [ValidateSet('Keys', 'Import', 'Port', 'Restart', 'Snapshot', 'Services')] [string[]] $Only = ('Keys', 'Import', 'Port', 'Restart', 'Snapshot', 'Services'),
+    [ValidateSet('Keys', 'Import', 'Files', 'LargeFiles', 'Port', 'Restart', 'Snapshot', 'Services')] [string[]] $Only = ('Keys', 'Import', 'Files', 'LargeFiles', 'Port', 'Restart', 'Snapshot', 'Services'),
     [double] $Scale = 1,
     [hashtable] $Resources = @{ limits = @{ memory = '4Gi' }; requests = @{ memory = '100Mi' } },
     [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
@@ -31,6 +31,14 @@ function Compare-Time([string] $Name, [scriptblock] $Ours, [scriptblock] $Other,
     $rounds = 0..$Runs | ForEach-Object { @{ Ours = Measure-Command $Ours; Other = Measure-Command $Other } } | Select-Object -Skip 1
     $medians = 'Ours', 'Other' | ForEach-Object { Get-Median $rounds.$_.TotalMilliseconds }
     '{0}: {1:0} ms against {2:0} ms, ratio {3:0.00}' -f $Name, $medians[0], $medians[1], ($medians[0] / $medians[1])
+}
+
+# Writes an export whose values have 100 bytes, and returns its path.
+function New-Export([string] $Prefix, [int] $Count) {
+    $encoded = [Convert]::ToBase64String([byte[]] (1..100))
+    $items = foreach ($number in 1..$Count) { "{ `"key`": `"$Prefix/$number`", `"flags`": 0, `"value`": `"$encoded`" }" }
+    Set-Content "$folder/$Prefix.json" "[$($items -join ",`n")]"
+    "$folder/$Prefix.json"
 }
 
 # Both ports lead to the server that the session has chosen.
@@ -82,6 +90,53 @@ Import-Module '$module'
                 dotnet "$PSHOME/pwsh.dll" -NoProfile -Command $script
             }
             'ours', 'other', 'csv' | ForEach-Object { $null = Invoke-ConsulApi "kv/$_/?recurse" @set -Method Delete }
+        }
+        'Files' {
+            Use-Port {
+                param($port, $forwarded)
+
+                # The consul command writes each key again, so its time is the same for new and for equal keys.
+                $file = New-Export other $count
+                $other = (Measure-Command { consul kv import $forwarded "@$file" }).TotalMilliseconds
+                $rounds = 0..3 | ForEach-Object {
+                    $prefix = "file$_"
+                    $file = New-Export $prefix $count
+                    @{
+                        'import of new keys' = Measure-Command { Import-ConsulKey $file -Prefix $prefix @set 6>$null }
+                        'import of equal keys' = Measure-Command { Import-ConsulKey $file -Prefix $prefix -Prune @set 6>$null }
+                        'comparison of equal keys' = Measure-Command { Compare-ConsulKey $file -Prefix $prefix @set }
+                    }
+                } | Select-Object -Skip 1
+                foreach ($task in $rounds[0].Keys | Sort-Object) {
+                    $ours = Get-Median $rounds.$task.TotalMilliseconds
+                    '{0}, {1}: {2:0} ms against {3:0} ms, ratio {4:0.000}' -f $task, $count, $ours, $other, ($ours / $other)
+                }
+                Compare-Time "export of $count keys" { Export-ConsulKey other/* "$folder/a.json" -Force @set 6>$null } {
+                    consul kv export $forwarded other/ > "$folder/b.json"
+                } 7
+            }
+            'other/', 'file' | ForEach-Object { $null = Invoke-ConsulApi "kv/${_}?recurse" @set -Method Delete }
+        }
+        'LargeFiles' {
+            foreach ($keys in $count, (10 * $count)) {
+                $file = New-Export "size$keys" $keys
+                $import = "Import-ConsulKey '$file' -Prefix size$keys -Prune"
+                $tasks = [ordered] @{
+                    'import of new keys' = $import
+                    'import of equal keys' = $import
+                    'comparison' = "Compare-ConsulKey '$file' -Prefix size$keys"
+                    'export' = "Export-ConsulKey size$keys/* '$file' -Force"
+                }
+                foreach ($task in $tasks.Keys) {
+                    $script = @"
+Import-Module '$module'
+`$time = Measure-Command { $($tasks[$task]) -KubeConfig '$KubeConfig' -Namespace $($set.Namespace) -ErrorAction Stop 6>`$null }
+'$task, $keys keys in a new PowerShell: {0:0.0} s, {1:0} MB' -f `$time.TotalSeconds, ((Get-Process -Id `$PID).PeakWorkingSet64 / 1e6)
+"@
+                    dotnet "$PSHOME/pwsh.dll" -NoProfile -Command $script
+                }
+            }
+            $null = Invoke-ConsulApi 'kv/size?recurse' @set -Method Delete
         }
         'Port' {
             Use-Port { param($port, $forwarded) Compare-Time 'consul kv get' { consul kv get $port color } { consul kv get $forwarded color } 51 }

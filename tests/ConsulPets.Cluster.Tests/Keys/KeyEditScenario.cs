@@ -1,31 +1,10 @@
 using System.Net;
-using System.Text;
 using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
 public sealed class KeyEditScenario
 {
-    private static readonly string[] OddNames =
-    [
-        "k/search",
-        "k/search?q=old",
-        "k/%41",
-        "k/A",
-        "k/a",
-        "k/a#b",
-        "k/a b+c",
-        "k/a*",
-        "k//empty",
-        "k/../dots",
-        "k/./dot",
-        "k/ä 🚀",
-        "k/line\nbreak",
-        "k/end ",
-        "k/",
-        "/k/a",
-    ];
-
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Too_many_keys_stop_before_a_server_runs_out_of_memory(ClusterKind cluster)
     {
@@ -59,60 +38,42 @@ public sealed class KeyEditScenario
         shell.Bootstrap("source", $"-Replicas 1 {ShortTimers}");
         shell.Bootstrap("target", $"-Replicas 1 {ShortTimers}");
 
-        // Each version of Consul refuses other names.
-        string[] names = [.. OddNames.Where(TryPut)];
+        string[] names = OddKeys.Put(ns, "source-0");
         ns.Api.PutKey("source-0", "k/large", new string('x', 512 * 1024));
         ns.Api.PutKey("source-0", "k/nothing", string.Empty);
-        string[] expected = Export("source-0");
+        string[] expected = OddKeys.Describe(ns, "source-0");
         const string Copy = "Get-ConsulKey * source @kube | Set-ConsulKey -PetSet target";
 
         Assert.Contains($"new ({names.Length + 2} keys)", shell.Show($"{Copy} -WhatIf"), StringComparison.Ordinal);
         shell.Ok(Copy);
-        Assert.Equal(expected, Export("target-0"));
+        Assert.Equal(expected, OddKeys.Describe(ns, "target-0"));
 
         string indexes = ns.Api.GetConsul("target-0", "kv/?recurse").GetRawText();
         shell.Ok(Copy);
         Assert.Equal(indexes, ns.Api.GetConsul("target-0", "kv/?recurse").GetRawText());
 
         shell.Ok("Get-ConsulKey 'k/*old' target @kube | Remove-ConsulKey -Confirm:$false");
-        Assert.Equal(expected.Where(static key => !key.Contains("old", StringComparison.Ordinal)), Export("target-0"));
+        Assert.Equal(
+            expected.Where(static key => !key.Contains("old", StringComparison.Ordinal)),
+            OddKeys.Describe(ns, "target-0")
+        );
 
         shell.Ok("Get-ConsulKey * target @kube | Remove-ConsulKey -Confirm:$false");
         Assert.Empty(shell.Ok("Get-ConsulKey * target @kube").Output);
         shell.Ok($"Save-ConsulSnapshot source @kube -Path '{ns.Folder}/a.snap'");
         shell.Ok($"Get-ConsulSnapshotKey '{ns.Folder}/a.snap' | Set-ConsulKey -PetSet target @kube");
-        Assert.Equal(expected, Export("target-0"));
+        Assert.Equal(expected, OddKeys.Describe(ns, "target-0"));
 
         // A leading slash counts only if such a key exists.
         string named = names.Contains("/k/a") ? "/k/a" : "k/a";
         Assert.Equal(named, shell.One($"Get-ConsulKey /k/a target -KubeConfig '{ns.KubeConfig}'").Text("Key"));
         shell.Ok("Remove-ConsulKey /k/a -PetSet target @kube -Confirm:$false");
-        Assert.Equal(expected.Where(key => !key.StartsWith($"{named}|", StringComparison.Ordinal)), Export("target-0"));
+        Assert.Equal(
+            expected.Where(key => !key.StartsWith($"{named}|", StringComparison.Ordinal)),
+            OddKeys.Describe(ns, "target-0")
+        );
 
         Assert.Equal("KeyNotChanged", shell.Run("Set-ConsulKey big ('x' * 600KB) -PetSet target @kube").ErrorId);
-
-        bool TryPut(string name)
-        {
-            byte[] value = [0xEF, 0xBB, 0xBF, 0, 0xFF, .. Encoding.UTF8.GetBytes(name)];
-            var operation = new
-            {
-                KV = new
-                {
-                    Verb = "set",
-                    Key = name,
-                    Value = value,
-                    Flags = ulong.MaxValue,
-                },
-            };
-            string body = JsonSerializer.Serialize(new[] { operation });
-            return ns.Api.TrySendToConsul(HttpMethod.Put, "source-0", "txn", Wait.Timeout, body) is not null;
-        }
-
-        string[] Export(string pod) =>
-            [
-                .. from key in ns.Api.GetConsul(pod, "kv/?recurse").EnumerateArray()
-                select $"{key.GetProperty("Key")}|{key.GetProperty("Flags")}|{key.GetProperty("Value")}",
-            ];
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -12,6 +12,8 @@ public sealed partial class PipelineScenario
     private enum Step
     {
         CheckBeforeDeployment,
+        CompareKeys,
+        ImportKeys,
         RemoveReports,
         NightlyCheck,
         UpdateFirstServer,
@@ -139,6 +141,28 @@ public sealed partial class PipelineScenario
                 .Select(static rest => int.Parse(rest.Split('\n')[0], CultureInfo.InvariantCulture)),
         ];
         Assert.True(minutes is [> 1440, 1440], approval);
+    }
+
+    [SandboxFact]
+    public async Task Pull_request_shows_the_keys_that_the_merge_imports()
+    {
+        using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline-keys");
+        using Shell shell = ns.OperatorShell();
+        using Shell reader = ns.ReaderShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        string folder = Directory.CreateDirectory(Path.Combine(ns.Folder, "config", "shop")).FullName;
+
+        foreach (string system in (string[])[GitHub, Azure])
+        {
+            await File.WriteAllTextAsync(Path.Combine(folder, "system"), system);
+            ns.Api.PutKey("consul-0", "shop/old");
+
+            JobStep comparison = await RunAsync(ns, system, Step.CompareKeys, reader.KubeConfig!);
+            JobStep import = await RunAsync(ns, system, Step.ImportKeys, ns.KubeConfig);
+
+            Assert.Matches("(?s)Removed.*shop/old.*shop/system", comparison.Output);
+            Assert.Matches("Wrote 1 key.*Deleted 1 key", import.Output);
+        }
     }
 
     // Runs a step, which must succeed.

@@ -4,10 +4,16 @@ namespace ConsulPets.Tests.Reports;
 public sealed class ExamplePipelineTests
 {
     [Fact]
-    public void Azure_pipelines_do_not_run_for_pull_requests_or_other_branches() =>
-        Assert.All(Directory.GetFiles(Repository.PathOf("docs", "examples", "azure")), static file =>
-            Assert.Matches(@"\ntrigger: (none|\[main\])\npr: none\n", Read("azure", Path.GetFileName(file)))
+    public void Azure_pipelines_for_servers_do_not_run_for_pull_requests_or_other_branches() =>
+        Assert.All(["deploy.yml", "nightly.yml", "upgrade.yml"], static file =>
+            Assert.Matches(@"\ntrigger: (none|\[main\])\npr: none\n", Read("azure", file))
         );
+
+    [Theory]
+    [InlineData("azure", @"(?s)stage: import.*condition: [^\n]*'refs/heads/main'")]
+    [InlineData("github", @"(?s)push:\n +branches: \[main\].*import:\n +if: github.event_name == 'push'")]
+    public void Keys_are_imported_only_from_the_main_branch(string system, string pattern) =>
+        Assert.Matches(pattern, Read(system, "keys.yml"));
 
     [Theory]
     [InlineData("azure", "- job: ", "timeoutInMinutes: 1440")]

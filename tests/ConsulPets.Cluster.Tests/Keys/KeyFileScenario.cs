@@ -1,0 +1,220 @@
+using System.Text.Json;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Compare-ConsulKey, Import-ConsulKey, and Export-ConsulKey.</summary>
+public sealed class KeyFileScenario
+{
+    private const string Import = "Import-ConsulKey $file -Prefix shop @kube";
+    private const string Compare = "Compare-ConsulKey $file -Prefix shop @kube";
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Small_import_is_one_transaction_and_prunes_only_its_own_keys(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "import-keys");
+        using Shell shell = Start(ns, "changed: hunter2\nequal: x\nnew: hunter2");
+        shell.Ok("-split 'shop shopping/a shop/.lock shop/changed shop/equal shop/old' | Set-ConsulKey -Value x @kube");
+        Lock(ns, "shop/leader");
+        shell.Set("ConfirmPreference", "High");
+        shell.Host.Answer = 0;
+
+        Assert.Equal(["Changed: shop/changed", "Added: shop/new", "Removed: shop/old"], Show(shell.Ok(Compare)));
+        Assert.DoesNotMatch("hunter2", shell.Show(Compare) + shell.Show($"{Import} -Prune -WhatIf -Verbose"));
+        shell.Ok($"{Import} -Prune");
+
+        Assert.Matches(@"delete \(1 key\): 'shop/old'", Assert.Single(shell.Host.Questions));
+        Assert.Equal(
+            ["shop", "shop/.lock", "shop/changed", "shop/equal", "shop/leader", "shop/new", "shopping/a"],
+            ns.Api.Keys("consul-0", "shop")
+        );
+        Assert.Single(shell.Ok("(Get-ConsulKey shop/changed, shop/new @kube).ModifyIndex").Output.Distinct());
+        Assert.Empty(shell.Ok(Compare).Output);
+
+        string before = ReadAll(ns);
+        Assert.Matches("Wrote 0 keys.*Already equal: 3 keys", shell.Show($"{Import} -Prune"));
+        Assert.Equal(before, ReadAll(ns));
+
+        shell.Ok("Set-ConsulKey shop/new other @kube; " + Import);
+        Assert.Single(shell.Host.Questions);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Import_that_cannot_change_one_key_changes_none(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "blocked-keys");
+        using Shell shell = Start(ns, "a: 1\nb: 1");
+        shell.Ok("'shop/b', 'shop/old' | Set-ConsulKey -Value x @kube");
+        shell.Host.Answer = 0;
+
+        foreach (string key in (string[])["shop/b", "shop/old"])
+        {
+            shell.Host.OnQuestion = () => ns.Api.PutKey("consul-0", key, "later");
+            AssertRefused($"{Import} -Prune -Confirm", $"(?s)'{key}'.*has changed.*Wrote 0 keys");
+        }
+
+        Lock(ns, "shop/b");
+        AssertRefused($"{Import} -Prune", "'shop/b'.*lock");
+        AssertRefused($"{Import} -Prune -WhatIf", "'shop/b'.*lock");
+
+        File.WriteAllText(Path.Combine(ns.Folder, "shop.yaml"), $"a: 1\nz: {new string('x', 600_000)}");
+        AssertRefused($"{Import} -Prune", "'shop/z'.*larger");
+
+        void AssertRefused(string command, string message)
+        {
+            ShellResult result = shell.Run(command);
+            Assert.Equal("KeyNotChanged", result.ErrorId);
+            Assert.Matches(message, $"{Assert.Single(result.Errors)}");
+            Assert.Equal(["shop/b", "shop/old"], ns.Api.Keys("consul-0", "shop/"));
+        }
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Large_import_deletes_nothing_before_its_last_write(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "large-import");
+        using Shell shell = Start(ns, string.Concat(Enumerable.Range(100, 130).Select(static key => $"k{key}: 1\n")));
+        ns.Api.PutKey("consul-0", "shop/a");
+        shell.Host.Answer = 0;
+        shell.Host.OnQuestion = () => ns.Api.PutKey("consul-0", "shop/k229", "later");
+
+        ShellResult result = shell.Run($"{Import} -Prune -Confirm");
+
+        Assert.Matches(@"(?s)Wrote 128 keys.*not deleted \(1 key\)", $"{Assert.Single(result.Errors)}");
+        Assert.Contains("shop/a", ns.Api.Keys("consul-0", "shop/"));
+        Assert.Matches("Wrote 2 keys.*Deleted 1 key", shell.Show($"{Import} -Prune"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Keys_that_ACLs_can_hide_stop_a_comparison_an_export_and_a_prune(ClusterKind cluster)
+    {
+        const string Rules = """
+            key_prefix "shop/" { policy = "write" }
+            key_prefix "shop/hidden/" { policy = "deny" }
+            """;
+        using var ns = new TestNamespace(cluster, "hidden-keys");
+        using Shell shell = Start(ns, "a: 1", "-Acl");
+        shell.Ok("'shop/hidden/a', 'shop/old' | Set-ConsulKey -Value x @kube");
+        string export = Path.Combine(ns.Folder, "export.json");
+        string[] commands = [Compare, $"{Import} -Prune", $"Export-ConsulKey shop/* -Path '{export}' @kube"];
+
+        foreach (string token in (string[])[ns.CreateAclToken("shop", Rules), "anonymous"])
+        {
+            shell.Set("token", new System.Net.NetworkCredential(string.Empty, token).SecurePassword);
+            Assert.All(commands, command =>
+                Assert.Equal("ConsulResultsFiltered", shell.Run($"{command} -Token $token").ErrorId)
+            );
+        }
+
+        Assert.Empty(Directory.GetFiles(ns.Folder, "export*"));
+        Assert.Equal(["shop/hidden/a", "shop/old"], ns.Api.Keys("consul-0", "shop/"));
+    }
+
+    [Scenario(ClusterKind.Sandbox, NeedsConsulCommand = true)]
+    public void Exports_move_exactly_between_the_module_and_the_consul_command(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "export-keys");
+        using Shell shell = Start(ns, string.Empty);
+        OddKeys.Put(ns, "consul-0");
+        ns.Api.PutKey("consul-0", "k/large", new string('x', 512 * 1024));
+        ns.Api.PutKey("consul-0", "k/nothing", string.Empty);
+        string[] expected = OddKeys.Describe(ns, "consul-0");
+
+        Run("Export-ConsulKey -Path ours.json; consul kv export | Set-Content theirs.json -Encoding Unicode");
+        Run("consul kv delete -recurse ''; Import-ConsulKey theirs.json -PetSet consul");
+        Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
+
+        Run("consul kv delete -recurse ''; Import-ConsulKey ours.json -Address $env:CONSUL_HTTP_ADDR");
+        Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
+
+        // The consul command changes or refuses a name that a URL cannot contain, also in its own export.
+        Run("Get-ConsulKey | Where-Object Key -match '//|\\./|\\s$|\\n|^/|%|/$' | Remove-ConsulKey -Confirm:$false");
+        expected = OddKeys.Describe(ns, "consul-0");
+        Run("Export-ConsulKey k/ -Path ours.json -Force; consul kv delete -recurse ''; consul kv import '@ours.json'");
+        Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
+
+        void Run(string script) => UserScript.Run(ns, $"$null = Connect-ConsulPetSet consul -SetEnvironment\n{script}");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Export_is_private_and_a_failed_one_keeps_the_earlier_file(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "export-file");
+        using Shell shell = Start(ns, "earlier");
+        ns.Api.PutKey("consul-0", "shop/a");
+        string file = Path.Combine(ns.Folder, "shop.yaml");
+
+        Assert.Equal("OutFileExists", shell.Run("Export-ConsulKey shop/* $file @kube").ErrorId);
+        Assert.Equal("KeyNotFound", shell.Run("Export-ConsulKey shop/*, Shop/* $file @kube -Force").ErrorId);
+        Assert.Equal("earlier", File.ReadAllText(file));
+
+        shell.Ok("Export-ConsulKey shop/*, shop/a $file @kube -Force");
+        Assert.Single(JsonSerializer.Deserialize<JsonElement[]>(File.ReadAllText(file))!);
+        Assert.Equal("UserWrite, UserRead", $"{new FileInfo(file).UnixFileMode}");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsConsul = "1.11")]
+    public void Lines_of_the_manual_need_only_a_token_for_their_prefix(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "git-keys");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Secure");
+
+        AssertManualWorks(ns, "consul");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsConsul = "1.11")]
+    public void Lines_of_the_manual_work_for_a_Helm_release(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "helm-keys");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: true).Install(shell);
+
+        AssertManualWorks(ns, HelmRelease.Set);
+    }
+
+    private static void AssertManualWorks(TestNamespace ns, string set)
+    {
+        string prod = $"contexts:\n- name: prod\n  context: {{ cluster: test, user: account, namespace: {ns.Name} }}";
+        File.WriteAllText(ns.KubeConfig, File.ReadAllText(ns.KubeConfig).Replace("contexts:", prod));
+        string output = UserScript.Run(
+            ns,
+            $$"""
+            $ConfirmPreference = 'None'
+            $InformationPreference = 'Continue'
+            $null = New-Item config/shop/db/host -Value db -Force
+            Set-Content appsettings.json '{ "Logging": { "Level": "Debug" } }'
+            'shop/old', 'shopping/a' | Set-ConsulKey -Value x
+            $PSDefaultParameterValues['*-ConsulKey:Token'] = (New-ConsulToken shop -WriteKey shop/ -PetSet {{set}}).Token
+            {{string.Join('\n', ReadmeScenario.ReadBlock("docs/keys.md", "keys from Git"))}}
+            Import-ConsulKey shop.json
+            "differences: $(@(Compare-ConsulKey shop.json).Count)"
+            """
+        );
+
+        Assert.Matches("(?s)Added.*shop/db/host.*Removed.*shop/old.*Wrote 1 key.*Deleted 1 key.*Exported 2", output);
+        Assert.Matches(@"(?s)context 'prod'.*equal \(2 keys\).*Wrote 0 keys.*differences: 0", output);
+        Assert.Equal(["shop/Logging/Level", "shop/db/host", "shopping/a"], ns.Api.Keys($"{set}-0", "shop"));
+    }
+
+    // Creates one server, and the file $file.
+    private static Shell Start(TestNamespace ns, string yaml, string parameters = "")
+    {
+        string file = Path.Combine(ns.Folder, "shop.yaml");
+        File.WriteAllText(file, yaml);
+        Shell shell = parameters.Length == 0 ? ns.Shell() : ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {parameters} {ShortTimers}");
+        shell.Set("file", file);
+        return shell;
+    }
+
+    private static void Lock(TestNamespace ns, string key)
+    {
+        using var session = JsonDocument.Parse(ns.Api.PutConsul("consul-0", "session/create", """{"Checks":[]}"""));
+        ns.Api.PutKey("consul-0", $"{key}?acquire={session.RootElement.GetProperty("ID")}");
+    }
+
+    private static IEnumerable<string> Show(ShellResult result) => result.Output.Select(static item => $"{item}");
+
+    private static string ReadAll(TestNamespace ns) => ns.Api.GetConsul("consul-0", "kv/?recurse").GetRawText();
+}
