@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -119,6 +120,7 @@ public sealed class KeyFileScenario
         ns.Api.PutKey("consul-0", "k/large", new string('x', 512 * 1024));
         ns.Api.PutKey("consul-0", "k/nothing", string.Empty);
         string[] expected = OddKeys.Describe(ns, "consul-0");
+        string address = $"{shell.One("Get-ConsulPet @kube").Text("PodIP")}:8500";
 
         Run("Export-ConsulKey -Path ours.json; consul kv export | Set-Content theirs.json -Encoding Unicode");
         Run("consul kv delete -recurse ''; Import-ConsulKey theirs.json -PetSet consul");
@@ -133,7 +135,7 @@ public sealed class KeyFileScenario
         Run("Export-ConsulKey k/ -Path ours.json -Force; consul kv delete -recurse ''; consul kv import '@ours.json'");
         Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
 
-        void Run(string script) => UserScript.Run(ns, $"$null = Connect-ConsulPetSet consul -SetEnvironment\n{script}");
+        void Run(string script) => UserScript.Run(ns, $"$env:CONSUL_HTTP_ADDR = '{address}'\n{script}");
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -151,6 +153,21 @@ public sealed class KeyFileScenario
         shell.Ok("Export-ConsulKey shop/*, shop/a $file @kube -Force");
         Assert.Single(JsonSerializer.Deserialize<JsonElement[]>(File.ReadAllText(file))!);
         Assert.Equal("UserWrite, UserRead", $"{new FileInfo(file).UnixFileMode}");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Settings_in_the_manual_have_the_values_in_their_comments(ClusterKind cluster)
+    {
+        string yaml = File.ReadAllText(Repository.PathOf("docs", "keys.md")).Split("```yaml")[1].Split("```")[0];
+        using var ns = new TestNamespace(cluster, "key-settings");
+        using Shell shell = Start(ns, yaml);
+
+        shell.Ok(Import);
+
+        Assert.Equal(
+            Regex.Matches(yaml, "# (.*) is '(.*)'").Select(static comment => comment.Result("$1=$2")).Order(),
+            shell.Ok("Get-ConsulKey @kube").Output.Select(static key => $"{key.Text("Key")}={key.Text("Value")}")
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsConsul = "1.11")]
@@ -189,12 +206,14 @@ public sealed class KeyFileScenario
             {{string.Join('\n', ReadmeScenario.ReadBlock("docs/keys.md", "keys from Git"))}}
             Import-ConsulKey shop.json
             "differences: $(@(Compare-ConsulKey shop.json).Count)"
+            $PSDefaultParameterValues.Clear()
+            "keys: $((Get-ConsulKey shop*).Key)"
             """
         );
 
         Assert.Matches("(?s)Added.*shop/db/host.*Removed.*shop/old.*Wrote 1 key.*Deleted 1 key.*Exported 2", output);
         Assert.Matches(@"(?s)context 'prod'.*equal \(2 keys\).*Wrote 0 keys.*differences: 0", output);
-        Assert.Equal(["shop/Logging/Level", "shop/db/host", "shopping/a"], ns.Api.Keys($"{set}-0", "shop"));
+        Assert.Matches("keys: shop/Logging/Level shop/db/host shopping/a", output);
     }
 
     // Creates one server, and the file $file.

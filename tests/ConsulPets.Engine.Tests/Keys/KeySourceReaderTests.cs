@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using System.Text.RegularExpressions;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Keys;
 
@@ -26,18 +25,6 @@ public sealed class KeySourceReaderTests : IDisposable
     [InlineData("a.YML", "---\r\na: |\r\n  x\r\n  y\r\n---\r\n", "a=x\ny\n")]
     public void Each_leaf_is_a_key_with_the_text_of_the_user(string file, string text, string expected) =>
         Assert.Equal(expected, Describe(Read(Write(file, text), prefix: null)));
-
-    [Fact]
-    public void Settings_in_the_manual_have_the_values_in_their_comments()
-    {
-        string manual = File.ReadAllText(Repository.PathOf("docs", "keys.md"));
-        string yaml = manual.Split("```yaml")[1].Split("```")[0];
-        IEnumerable<string> expected = Regex
-            .Matches(yaml, "# (.*) is '(.*)'")
-            .Select(static comment => comment.Result("$1=$2"));
-
-        Assert.Equal(string.Join(' ', expected.Order()), Describe(Read(Write("a.yaml", yaml))));
-    }
 
     [Theory]
     [InlineData("utf-8")]

@@ -125,6 +125,9 @@ internal static class KeyExport
         writer.WriteNumber("flags", key.Flags);
         writer.WriteBase64String("value", key.Value);
         writer.WriteEndObject();
-        writer.Flush();
+        if (writer.BytesPending > UserFile.BufferBytes)
+        {
+            writer.Flush();
+        }
     }
 }
