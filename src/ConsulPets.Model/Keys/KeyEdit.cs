@@ -52,7 +52,7 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
             IsDeletion = Value is null,
         };
 
-    /// <summary>Returns New, Changed, or Unwanted if the command can change the key, and otherwise the reason.</summary>
+    /// <summary>Returns New, Changed, or Unwanted if the command can change the key, or else the reason.</summary>
     /// <param name="isOwnSet">Whether the target is the set from which the key was read.</param>
     public KeyState Compare(KeyEntry? currentKey, bool isOwnSet, bool force, long maxValueBytes)
     {

@@ -1,6 +1,6 @@
 namespace ConsulPets.Keys;
 
-/// <summary>Limits the memory for the input of one command, which holds all its keys until it has checked them.</summary>
+/// <summary>Limits the memory for the input of a command, which holds all keys until it has checked them.</summary>
 internal sealed class KeyMemory
 {
     // The objects for one key, beside its name and its value.

@@ -202,7 +202,8 @@ public sealed class KeyFileScenario
             $null = New-Item config/shop/db/host -Value db -Force
             Set-Content appsettings.json '{ "Logging": { "Level": "Debug" } }'
             'shop/old', 'shopping/a' | Set-ConsulKey -Value x
-            $PSDefaultParameterValues['*-ConsulKey:Token'] = (New-ConsulToken shop -WriteKey shop/ -PetSet {{set}}).Token
+            $shop = New-ConsulToken shop -WriteKey shop/ -PetSet {{set}}
+            $PSDefaultParameterValues['*-ConsulKey:Token'] = $shop.Token
             {{string.Join('\n', ReadmeScenario.ReadBlock("docs/keys.md", "keys from Git"))}}
             Import-ConsulKey shop.json
             "differences: $(@(Compare-ConsulKey shop.json).Count)"

@@ -32,7 +32,7 @@ public sealed class KeySourceReaderTests : IDisposable
     [InlineData("utf-16BE")]
     public void Byte_order_mark_and_line_ends_do_not_change_the_keys(string encoding)
     {
-        (string File, string Text)[] files = [("a.json", "{\n\"a\": \"ü\"}"), ("a.yaml", "a: ü\n"), ("a.txt", Export)];
+        (string, string)[] files = [("a.json", "{\n\"a\": \"ü\"}"), ("a.yaml", "a: ü\n"), ("a.txt", Export)];
         foreach ((string file, string text) in files)
         {
             string path = Path.Combine(folder, file);

@@ -1,6 +1,6 @@
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Creates the errors of <see cref="ManifestReader"/>, with the IDs and the advice for one kind of file.</summary>
+/// <summary>Creates the errors of <see cref="ManifestReader"/>, with the advice for one kind of file.</summary>
 internal interface IYamlErrors
 {
     ConsulPetsException CreateInvalidError(long line, long column, string problem);

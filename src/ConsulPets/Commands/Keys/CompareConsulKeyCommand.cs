@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Keys;
+using ConsulPets.Hosting;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Commands;
@@ -18,6 +19,12 @@ public sealed class CompareConsulKeyCommand : KeyCmdlet
     [ValidateNotNullOrEmpty]
     [ArgumentCompleter(typeof(LiteralKeyCompleter))]
     public string? Prefix { get; set; }
+
+    [Parameter]
+    [Alias("Name")]
+    [ArgumentCompleter(typeof(PetSetCompleter))]
+    [PetSetRow]
+    public override PetSetReference? PetSet { get; set; }
 
     protected override async Task ProcessAsync()
     {
