@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
@@ -123,17 +124,21 @@ public sealed class KeyFileScenario
         string address = $"{shell.One("Get-ConsulPet @kube").Text("PodIP")}:8500";
 
         Run("Export-ConsulKey -Path ours.json; consul kv export | Set-Content theirs.json -Encoding Unicode");
+        Assert.True(JsonNode.DeepEquals(ReadJson("theirs.json"), ReadJson("ours.json")));
+
         Run("consul kv delete -recurse ''; Import-ConsulKey theirs.json -PetSet consul");
         Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
 
         Run("consul kv delete -recurse ''; Import-ConsulKey ours.json -Address $env:CONSUL_HTTP_ADDR");
         Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
 
-        // The consul command changes or refuses a name that a URL cannot contain, also in its own export.
+        // The consul command puts each name into a URL. Which of these names survive that depends on its version.
         Run("Get-ConsulKey | Where-Object Key -match '//|\\./|\\s$|\\n|^/|%|/$' | Remove-ConsulKey -Confirm:$false");
         expected = OddKeys.Describe(ns, "consul-0");
         Run("Export-ConsulKey k/ -Path ours.json -Force; consul kv delete -recurse ''; consul kv import '@ours.json'");
         Assert.Equal(expected, OddKeys.Describe(ns, "consul-0"));
+
+        JsonNode? ReadJson(string file) => JsonNode.Parse(File.ReadAllText(Path.Combine(ns.Folder, file)));
 
         void Run(string script) => UserScript.Run(ns, $"$env:CONSUL_HTTP_ADDR = '{address}'\n{script}");
     }
