@@ -43,7 +43,8 @@ internal static class UserFile
     public static byte[] Read(string path, int maxBytes = MaxLength)
     {
         using FileStream file = File.OpenRead(path);
-        using var content = new MemoryStream();
+        int expectedBytes = file.CanSeek ? (int)Math.Min(file.Length, maxBytes) : 0;
+        using var content = new MemoryStream(expectedBytes);
         Span<byte> buffer = stackalloc byte[4096];
         while (file.Read(buffer) is > 0 and int count)
         {
