@@ -180,7 +180,7 @@ public sealed class TokenScenario
         Assert.StartsWith("Revoke", KilledProcess.Run(ns, "Remove-ConsulToken shop", []), StringComparison.Ordinal);
         Assert.True(shell.Run("Remove-ConsulToken shop @kube").ErrorId is null or "TokenNotFound");
         Assert.DoesNotContain("consul-shop", ns.Api.Names("secrets"));
-        Assert.Null(ns.Api.FindConsul("consul-0", "acl/policy/name/consulpets-shop"));
+        Assert.DoesNotContain("shop", $"{ns.Api.GetConsul("consul-0", "acl/policies")}", StringComparison.Ordinal);
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -48,6 +48,7 @@ public static class HazardTable
         "Set-ConsulAutopilot",
         "Invoke-ConsulApi",
         "Set-ConsulKey",
+        "Import-ConsulKey",
         "Remove-ConsulKey",
         "New-ConsulToken",
         "Remove-ConsulToken",
@@ -57,6 +58,7 @@ public static class HazardTable
         "They only write a local file.",
         "Save-ConsulSnapshot",
         "Save-ConsulDiagnostic",
+        "Export-ConsulKey",
         "Export-ConsulPetSet",
         "Export-ConsulReport"
     );
