@@ -40,7 +40,16 @@ internal sealed class KeyComparer(DataSource target, KeySource source)
     /// <summary>Returns the keys of the source that are not known to be equal. A hidden key counts as added.</summary>
     public async Task<KeyDifference[]> FindWritesAsync(CancellationToken cancellationToken)
     {
-        await ReadAsync(readsWholePrefix: false, cancellationToken);
+        try
+        {
+            await ReadAsync(readsWholePrefix: false, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied)
+        {
+            // A token can write keys that it cannot list. The plan reads each of them.
+            target.Cluster?.OnVerbose?.Invoke($"cannot list the keys: {exception.Message}");
+        }
+
         return GetDifferences();
     }
 

@@ -59,6 +59,17 @@ internal sealed class KeyReader(DataSource source)
         {
             foreach (KeyEntry key in await CompleteAsync(batch, onUnreadable: null, cancellationToken))
             {
+                // Consul returns a byte that is not UTF-8 as U+FFFD, which names another key.
+                if (key.Name.Contains('\uFFFD'))
+                {
+                    throw new ConsulPetsException(
+                        ErrorId.ConsulRequestFailed,
+                        $"The name of the key '{key}' is not UTF-8, so Consul does not return it exactly.",
+                        "Let the program that has written the key rename it, or select other keys.",
+                        key.Name
+                    );
+                }
+
                 yield return key;
             }
         }

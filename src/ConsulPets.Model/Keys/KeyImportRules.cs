@@ -1,3 +1,5 @@
+using ConsulPets.Snapshots;
+
 namespace ConsulPets.Keys;
 
 /// <summary>A key that differs between a folder or a file, and Consul.</summary>
@@ -22,11 +24,18 @@ internal static class KeyImportRules
 
         // An empty variable turns "$team/" into "/", and "apps/$team/" into "apps//".
         bool hasEmptyPart = prefix.Length == 0 || folder.Contains("//", StringComparison.Ordinal);
-        if (hasEmptyPart || prefix.Contains('*'))
+        string? problem = prefix switch
+        {
+            _ when hasEmptyPart => "an empty part",
+            _ when prefix.Contains('*') => "a wildcard",
+            [.., '\\' or ' ', '/'] => "a backslash or a space at its end",
+            _ => null,
+        };
+        if (problem is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"The prefix '{new KeyEntry(text, [])}' has {(hasEmptyPart ? "an empty part" : "a wildcard")}.",
+                $"The prefix '{new KeyEntry(text, [])}' has {problem}.",
                 "Specify the name of a folder of keys, for example: -Prefix shop/",
                 text
             );
@@ -62,6 +71,41 @@ internal static class KeyImportRules
                 source.Path
             );
         }
+    }
+
+    /// <summary>Refuses to prune below an empty folder. In a checkout of Git, that is a missing submodule.</summary>
+    /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
+    public static void RequireFilledFolders(KeySource source, IEnumerable<KeyDifference> differences)
+    {
+        HashSet<string> emptyFolders = [.. source.EmptyFolders];
+        foreach (KeyDifference deletion in differences.Where(static key => key.Change == ConsulKeyChange.Removed))
+        {
+            // The key of the folder itself has no content that could be missing.
+            string name = deletion.Edit.Name;
+            IEnumerable<string> folders = Enumerable
+                .Range(1, name.Length - 1)
+                .Where(end => name[end - 1] == '/')
+                .Select(end => name[..end]);
+            if (folders.FirstOrDefault(emptyFolders.Contains) is { } folder)
+            {
+                throw new ConsulPetsException(
+                    ErrorId.InvalidArgument,
+                    $"The folder for '{new KeyEntry(folder, [])}' is empty, so -Prune would delete all keys below it. "
+                        + "Nothing was changed.",
+                    "If it is a submodule of Git, check it out. To delete these keys, remove the folder.",
+                    source.Path
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns the reason for which an import refuses a key, as far as its name and its size show.</summary>
+    public static KeyState? FindRefusal(KeyDifference difference, long maxValueBytes)
+    {
+        KeyState state = difference.Edit.Compare(null, isOwnSet: false, force: false, maxValueBytes);
+        bool isRefused =
+            difference.Change == ConsulKeyChange.Added ? state != KeyState.New : state == KeyState.TooLarge;
+        return isRefused ? state : null;
     }
 
     /// <summary>Returns what an import with -Prune does with a key of the prefix. Null if the key stays.</summary>

@@ -5,6 +5,9 @@ namespace ConsulPets.Keys;
 /// <param name="Keys">The keys by their full names.</param>
 internal sealed record KeySource(string Path, string Prefix, IReadOnlyDictionary<string, KeyEdit> Keys)
 {
+    /// <summary>The prefixes of the folders that contain nothing at all.</summary>
+    public IReadOnlyList<string> EmptyFolders { get; init; } = [];
+
     /// <summary>Returns the longest text with which all names start.</summary>
     public string GetCommonStart()
     {

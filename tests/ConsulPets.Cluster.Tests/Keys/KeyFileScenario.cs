@@ -42,6 +42,41 @@ public sealed class KeyFileScenario
     }
 
     [Scenario(ClusterKind.Sandbox)]
+    public void Comparison_fails_for_a_name_that_the_import_refuses(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "refused-keys");
+        using Shell shell = Start(ns, "proxy: { /api: x }");
+
+        Assert.Equal("KeyNotChanged", shell.Run(Compare).ErrorId);
+        Assert.Equal("KeyNotChanged", shell.Run(Import).ErrorId);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Keys_below_an_empty_folder_are_not_pruned(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "submodule");
+        using Shell shell = Start(ns, "a: 1");
+        DirectoryInfo folder = Directory.CreateDirectory(Path.Combine(ns.Folder, "shop", "shared")).Parent!;
+        File.WriteAllText(Path.Combine(folder.FullName, "a"), "1");
+        shell.Set("file", folder.FullName);
+        shell.Ok("Set-ConsulKey shop/shared/x 1 @kube");
+
+        Assert.Equal("InvalidArgument", shell.Run($"{Import} -Prune").ErrorId);
+        Assert.Equal(["shop/shared/x"], ns.Api.Keys("consul-0", "shop"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Name_that_is_not_UTF8_stops_an_export(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "latin-keys");
+        using Shell shell = Start(ns, "a: 1");
+        string address = shell.Servers()["consul-0"].Text("PodIP");
+        ns.Api.Run("consul-0", "curl", "-sS", "-X", "PUT", "-d", "x", $"{address}:8500/v1/kv/shop/caf%E9");
+
+        Assert.Equal("ConsulRequestFailed", shell.Run("Export-ConsulKey shop/ $file -Force @kube").ErrorId);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
     public void Import_that_cannot_change_one_key_changes_none(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "blocked-keys");

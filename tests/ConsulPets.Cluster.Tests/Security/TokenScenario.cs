@@ -19,7 +19,7 @@ public sealed class TokenScenario
         using var shop = new TestNamespace(cluster, "shop");
         using Shell shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
         using Shell operatorShell = ns.OperatorShell();
-        shell.Ok($"$global:kube.Namespace = '{ns.Name}'");
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:Namespace"] = ns.Name });
         shell.Bootstrap("consul", OneServer);
         shell.Ok("Set-ConsulKey shop/color blue @kube; Set-ConsulKey shopping/card 4111 @kube");
         string command = RunbookScenario.Blocks("connect-applications.md")[0].Trim();

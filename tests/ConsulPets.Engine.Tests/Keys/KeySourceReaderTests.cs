@@ -63,6 +63,10 @@ public sealed class KeySourceReaderTests : IDisposable
     [InlineData("a.json", """[{"key": "shopping/a", "flags": 0, "value": ""}]""", "outside the prefix 'shop/'")]
     [InlineData("a.json", """[{"key": "shop/a", "flags": 0, "value": "", "namespace": "b"}]""", "Enterprise")]
     [InlineData("a.json", """{"key": "shop/a", "flags": 0, "value": ""}""", "no list")]
+    [InlineData("a.json", """{"Flags": 0, "Bytes": [1], "Value": "hunter2", "Key": "shop/a"}""", "no list")]
+    [InlineData("a.json", "{\"a\": [1],\n\"a\": []}", "line 2: the key 'a' is used twice, first in line 1")]
+    [InlineData("a.yaml", "a: &hunter2", "starts with '&'")]
+    [InlineData("a.yaml", "a: {hunter2}", "or '{'")]
     [InlineData("a.yaml", "# nothing", "does not contain a mapping")]
     [InlineData("a.yaml", "- hunter2", "does not contain a mapping")]
     [InlineData("a.yaml", "a: 1\n---\nb: 2", "line 3: the file has a second YAML document")]
@@ -139,7 +143,7 @@ public sealed class KeySourceReaderTests : IDisposable
     [InlineData(".outside/../shopping/secret", "leaves the folder")]
     [InlineData(".", "contains this link")]
     [InlineData("link", "form a loop")]
-    [InlineData("missing", "Could not find")]
+    [InlineData("missing", "does not exist")]
     public void Link_without_a_file_in_the_folder_is_refused(string target, string problem)
     {
         Write("shopping/secret", "x");

@@ -15,7 +15,9 @@ public sealed class KeyImportRulesTests
     [InlineData("/")]
     [InlineData("apps//")]
     [InlineData("shop/*")]
-    public void Prefix_with_an_empty_part_or_a_wildcard_is_refused(string text) =>
+    [InlineData("shop\\")]
+    [InlineData("shop ")]
+    public void Prefix_that_looks_like_a_mistake_is_refused(string text) =>
         Assert.Throws<ConsulPetsException>(() => KeyImportRules.ParsePrefix(text));
 
     [Theory]

@@ -48,24 +48,23 @@ internal static class KeyExport
         }
     }
 
-    /// <summary>Returns whether the object at the reader has exactly the fields of an exported key.</summary>
+    /// <summary>Returns whether the object at the reader is one key, as from ConvertTo-Json.</summary>
     public static bool IsItem(Utf8JsonReader reader)
     {
-        foreach (string field in RequiredFields)
+        var missingFields = new HashSet<string>(RequiredFields, StringComparer.OrdinalIgnoreCase);
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
+            string field = reader.GetString()!;
             reader.Read();
-            bool hasField = reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals(field);
-            if (
-                !hasField
-                || !reader.Read()
-                || reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray
-            )
+            if (reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
             {
-                return false;
+                missingFields.Remove(field);
             }
+
+            reader.Skip();
         }
 
-        return reader.Read() && reader.TokenType == JsonTokenType.EndObject;
+        return missingFields.Count == 0;
     }
 
     /// <summary>Reads the item at the reader. Other lists of keys have values that only look like Base64.</summary>

@@ -18,8 +18,10 @@ internal sealed class KeyFolderReader(string root, KeySourceBuilder keys, Action
     {
         keys.Reserve(namePrefix);
         openFolders.Push(folder);
+        bool isEmpty = true;
         foreach (FileSystemInfo entry in new DirectoryInfo(folder).EnumerateFileSystemInfos())
         {
+            isEmpty = false;
             string name = namePrefix + entry.Name;
             if (KeyImportRules.IsSkipped(entry.Name))
             {
@@ -39,6 +41,10 @@ internal sealed class KeyFolderReader(string root, KeySourceBuilder keys, Action
         }
 
         openFolders.Pop();
+        if (isEmpty)
+        {
+            keys.AddEmptyFolder(namePrefix);
+        }
     }
 
     private byte[] ReadFile(string path, string name)
@@ -64,6 +70,11 @@ internal sealed class KeyFolderReader(string root, KeySourceBuilder keys, Action
         if (isOutside)
         {
             throw CreateLinkError($"the link '{name}' leaves the folder");
+        }
+
+        if (!Path.Exists(target))
+        {
+            throw CreateLinkError($"the target of the link '{name}' does not exist");
         }
 
         if (openFolders.Contains(target))

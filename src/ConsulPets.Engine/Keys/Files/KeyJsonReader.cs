@@ -63,10 +63,18 @@ internal sealed class KeyJsonReader(KeySourceBuilder keys)
             case JsonTokenType.StartArray:
                 ReadExport(ref reader);
                 break;
-            case JsonTokenType.StartObject when KeyExport.IsItem(reader):
-                throw keys.CreateError(line, "the file has one key of an export, but no list", "Put it in brackets.");
             case JsonTokenType.StartObject:
+                Utf8JsonReader start = reader;
                 ReadObject(ref reader, null);
+                if (KeyExport.IsItem(start))
+                {
+                    throw keys.CreateError(
+                        line: null,
+                        "the file describes one key with its flags, and has no list",
+                        "Write the file with Export-ConsulKey."
+                    );
+                }
+
                 break;
             default:
                 throw keys.CreateError(
@@ -94,9 +102,15 @@ internal sealed class KeyJsonReader(KeySourceBuilder keys)
 
     private void ReadObject(ref Utf8JsonReader reader, string? name)
     {
+        var linesByName = new Dictionary<string, int>();
         while (Advance(ref reader) != JsonTokenType.EndObject)
         {
             string childName = keys.GetChildName(name, reader.GetString()!, line);
+            if (!linesByName.TryAdd(childName, line))
+            {
+                throw keys.CreateRepeatedError(childName, line, linesByName[childName]);
+            }
+
             reader.Read();
             ReadValue(ref reader, childName);
         }

@@ -9,9 +9,13 @@ internal sealed class KeySourceBuilder(string path, string prefix, CancellationT
 {
     private readonly Dictionary<string, KeyEdit> keys = [];
     private readonly Dictionary<string, int> lines = [];
+    private readonly List<string> emptyFolders = [];
     private readonly KeyMemory memory = new();
 
-    public KeySource Build() => new(path, prefix, keys);
+    public KeySource Build() => new(path, prefix, keys) { EmptyFolders = emptyFolders };
+
+    /// <param name="relativeName">The name, with a final slash.</param>
+    public void AddEmptyFolder(string relativeName) => emptyFolders.Add(prefix + relativeName);
 
     /// <summary>Counts something that is not a key, but takes memory or time, such as a folder.</summary>
     public void Reserve(string name, long bytes = 0)
@@ -64,17 +68,20 @@ internal sealed class KeySourceBuilder(string path, string prefix, CancellationT
         return new ConsulPetsException(ErrorId.KeySourceInvalid, $"{position}: {problem}.", action, path);
     }
 
+    public ConsulPetsException CreateRepeatedError(string name, int line, int firstLine) =>
+        CreateError(
+            line,
+            Invariant($"the key '{new KeyEntry(name, [])}' is used twice, first in line {firstLine}"),
+            "Remove or rename one of the two entries."
+        );
+
     private void Add(KeyEdit key, int line)
     {
         CheckName(key.Name, line);
         Reserve(key.Name, key.Value!.Length);
         if (!lines.TryAdd(key.Name, line))
         {
-            throw CreateError(
-                line,
-                Invariant($"the key '{key.ToEntry(null)}' is used twice, first in line {lines[key.Name]}"),
-                "Remove or rename one of the two entries."
-            );
+            throw CreateRepeatedError(key.Name, line, lines[key.Name]);
         }
 
         keys.Add(key.Name, key);

@@ -60,6 +60,14 @@ internal sealed class KeyYamlReader(KeySourceBuilder keys) : IYamlErrors
     {
         switch (node.Value)
         {
+            case ManifestScalar { IsNull: true, Text: "" } empty
+                when empty.HasAnchor || node.Parent is ManifestMap { IsFlow: true }:
+                // A password such as &abc is an anchor without a value, and {abc} is a name without one.
+                throw keys.CreateError(
+                    line,
+                    "YAML reads a value that starts with '&' or '{' as something other than text",
+                    "Put the value in quotation marks. For an empty value, write null."
+                );
             case ManifestScalar scalar:
                 keys.AddSetting(name, scalar.IsNull || scalar.Tag == "null" ? string.Empty : scalar.Text, line);
                 break;

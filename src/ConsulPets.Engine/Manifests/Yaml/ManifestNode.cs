@@ -48,6 +48,8 @@ internal sealed class ManifestScalar(int end) : ManifestNode
 
     public string? Tag { get; init; }
 
+    public bool HasAnchor { get; init; }
+
     public override int End => end;
 
     public override bool IsNull => IsPlain && Tag is null && Text is "" or "~" or "null" or "Null" or "NULL";

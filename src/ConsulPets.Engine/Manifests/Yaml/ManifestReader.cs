@@ -179,6 +179,7 @@ internal sealed class ManifestReader
         {
             Text = scalar.Value,
             IsPlain = isPlain,
+            HasAnchor = !scalar.Anchor.IsEmpty,
             Tag = FindTagName(scalar.Tag),
             Start = (int)scalar.Start.Index,
             Line = (int)line,

@@ -33,5 +33,21 @@ public sealed class CompareConsulKeyCommand : KeyCmdlet
         DataSource target = await OpenSourceAsync(BoundLocation, PetSet, ReadOrder.PreferLeader);
         KeyDifference[] differences = await new KeyComparer(target, source).CompareAllAsync(StopToken);
         await WriteAllAsync(differences.Select(difference => new ConsulKeyDifference(difference, target.Location)));
+
+        // A pull request must not pass if the import after its merge would fail.
+        long maxValueBytes = await target.Agent.ReadMaxValueBytesAsync(StopToken) ?? long.MaxValue;
+        var report = new KeyEditReport(target.Name, KeyEditKind.Import);
+        foreach (KeyDifference difference in differences)
+        {
+            if (KeyImportRules.FindRefusal(difference, maxValueBytes) is { } refusal)
+            {
+                report[difference.Edit.Name] = refusal;
+            }
+        }
+
+        foreach (ConsulPetsException error in report.CreateErrors())
+        {
+            await WriteErrorAsync(error);
+        }
     }
 }

@@ -46,6 +46,7 @@ public sealed class ImportConsulKeyCommand : KeyEditCmdlet
         KeyDifference[] differences = Prune
             ? await comparer.CompareAllAsync(StopToken)
             : await comparer.FindWritesAsync(StopToken);
+        KeyImportRules.RequireFilledFolders(source, differences);
 
         KeyEditor editor = await PlanEditsAsync(target, location, KeyImportRules.OrderEdits(differences));
         foreach (string name in source.Keys.Keys.Except(differences.Select(static key => key.Edit.Name)))
