@@ -46,8 +46,16 @@ internal static class TokenNames
             .FirstOrDefault(name => token.Description == DescribeToken(name));
 
     /// <summary>Returns the name that the commands show and accept for any token.</summary>
-    public static string GetDisplayName(AclToken token) =>
-        FindName(token) ?? (string.IsNullOrWhiteSpace(token.Description) ? token.AccessorID : token.Description);
+    public static string GetDisplayName(AclToken token)
+    {
+        // HashiCorp's chart removes the description of the anonymous token.
+        if (token.AccessorID == AclToken.AnonymousAccessor)
+        {
+            return "Anonymous Token";
+        }
+
+        return FindName(token) ?? (string.IsNullOrWhiteSpace(token.Description) ? token.AccessorID : token.Description);
+    }
 
     public static string[] GetSecretNamespaces(AclPolicy? policy) =>
         policy is not null && policy.Description.StartsWith(NamespacesPrefix, StringComparison.Ordinal)
