@@ -3,7 +3,7 @@ using ConsulPets.Keys;
 namespace ConsulPets;
 
 /// <summary>What an import does with a key.</summary>
-public enum ConsulKeyChange
+internal enum ConsulKeyChange
 {
     /// <summary>The key is only in the folder or the file.</summary>
     Added,
@@ -24,7 +24,7 @@ public sealed class ConsulKeyDifference
     {
         this.location = location;
         Key = difference.Edit.Name;
-        Change = difference.Change;
+        Change = difference.Change.ToString();
         Size = difference.Edit.Value?.Length;
         CurrentSize = difference.CurrentSize;
     }
@@ -32,8 +32,8 @@ public sealed class ConsulKeyDifference
     /// <summary>The full name.</summary>
     public string Key { get; }
 
-    /// <summary>What an import does with the key.</summary>
-    public ConsulKeyChange Change { get; }
+    /// <summary>What an import does with the key: Added, Changed, or Removed.</summary>
+    public string Change { get; }
 
     /// <summary>The size of the value in the folder or the file, in bytes. Null for a removed key.</summary>
     public int? Size { get; }

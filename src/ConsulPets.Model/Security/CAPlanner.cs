@@ -121,6 +121,12 @@ internal static class CAPlanner
             return sharedCARefusal;
         }
 
+        // Without a leader, as after the CA has expired, the rotation is what brings Consul back.
+        if (observation is { Applications: [{ ReadProblem: { } problem }], Set.Consul.HasLeader: true })
+        {
+            return new(WaitReason: problem);
+        }
+
         // When the rotation has passed this point, the user has run the command with -TrustOnly.
         if (!trustOnly && rotation is not ({ IsNextTrusted: true } or { NewCAIsIssuer: true }))
         {
@@ -298,7 +304,7 @@ internal static class CAPlanner
 
         IEnumerable<string> applications =
             from copy in observation.Applications
-            where !observation.IsExpired && (copy.IsUsed || !copy.CanWrite)
+            where !observation.IsExpired && copy.ReadProblem is null && (copy.IsUsed || !copy.CanWrite)
             select $"the users of {copy.Secret.Path}";
         string[] clients = [.. applications, .. GetClientNames(observation)];
         if (clients.Length == 0)

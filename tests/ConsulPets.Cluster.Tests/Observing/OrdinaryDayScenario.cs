@@ -27,7 +27,7 @@ public sealed class OrdinaryDayScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
 
-        Assert.Matches("ACL token.*kubectl get secret consul-token", AssertCommandsWork(ns, "consul"));
+        Assert.Matches("To log in.*(clipboard|New-ConsulToken show-consul-ui)", AssertCommandsWork(ns, "consul"));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

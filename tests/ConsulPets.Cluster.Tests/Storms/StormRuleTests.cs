@@ -30,14 +30,20 @@ public sealed class StormRuleTests
             .Output.Select(static command => ((CommandInfo)command.BaseObject).Name)
             .Where(name => !scripts.Split(' ').Contains(name));
 
-        // These only write files or keys.
+        // These only write files, keys, or tokens. The storm's own clients use the management token, and the restarts
+        // of its replacement are those of Restart-ConsulPetSet.
         Assert.Equal(
             [
+                "Export-ConsulKey",
                 "Export-ConsulPetSet",
                 "Export-ConsulReport",
+                "Import-ConsulKey",
+                "New-ConsulToken",
                 "Remove-ConsulKey",
+                "Remove-ConsulToken",
                 "Save-ConsulDiagnostic",
                 "Set-ConsulKey",
+                "Update-ConsulManagementToken",
             ],
             missing.Order()
         );

@@ -21,17 +21,17 @@ public sealed class KeyImportRulesTests
         Assert.Throws<ConsulPetsException>(() => KeyImportRules.ParsePrefix(text));
 
     [Theory]
-    [InlineData("shop/", "shop/old", false, ConsulKeyChange.Removed)]
+    [InlineData("shop/", "shop/old", false, "Removed")]
     [InlineData("shop/", "shop/old", true, null)]
     [InlineData("shop/", "shop/db/.lock", false, null)]
     [InlineData("shop/", "shop/.cache/a", false, null)]
-    [InlineData(".shop/", ".shop/old", false, ConsulKeyChange.Removed)]
+    [InlineData(".shop/", ".shop/old", false, "Removed")]
     public void Key_that_is_gone_is_removed_unless_it_is_locked_or_has_a_leading_dot(
         string prefix,
         string name,
         bool isLocked,
-        ConsulKeyChange? expected
-    ) => Assert.Equal(expected, Compare(Source(prefix), new KeyEntry(name, []) { IsLocked = isLocked }));
+        string? expected
+    ) => Assert.Equal(expected, Compare(Source(prefix), new KeyEntry(name, []) { IsLocked = isLocked })?.ToString());
 
     [Fact]
     public void Flags_count_only_if_the_source_has_them()

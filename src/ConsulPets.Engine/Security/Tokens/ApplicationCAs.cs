@@ -16,9 +16,17 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
-        if (set.Consul is { HasAcls: true })
+        if (copies is null && set.Consul is { HasAcls: true })
         {
-            copies ??= await FindAllAsync(set, certificates, cancellationToken);
+            Result<AclPolicy[]> policies = await ListPoliciesAsync(set, cancellationToken);
+            if (policies.Failure is { IsDenied: false } failure)
+            {
+                return [ApplicationCA.Unknown with { ReadProblem = failure.Message }];
+            }
+
+            copies = policies.IfRead() is { } list
+                ? await FindAllAsync(set, list, certificates, cancellationToken)
+                : [ApplicationCA.Unknown];
         }
 
         return
@@ -67,7 +75,10 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
     }
 
     // The user's own token can lack the permission, but whoever can read the key of the CA can read the set's token.
-    private async Task<AclPolicy[]?> ListPoliciesAsync(PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<Result<AclPolicy[]>> ListPoliciesAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
         ConsulClient agent = cluster.Agent(set);
         Result<AclPolicy[]> policies = await TolerantRead.RunAsync<AclPolicy[]>(async () =>
@@ -82,33 +93,18 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
             });
         }
 
-        if (policies.TryGet(out AclPolicy[]? list, out ObservedFailure? failure))
-        {
-            return [.. list.Where(static policy => TokenNames.FindName(policy) is not null)];
-        }
-
-        // Without a leader, as after the CA has expired, the rotation is what brings Consul back.
-        if (!failure.IsDenied && set.Consul!.HasLeader)
-        {
-            throw new ConsulPetsException(failure.ErrorId, failure.Message, failure.Advice, workload.FullName);
-        }
-
-        return null;
+        return policies;
     }
 
     private async Task<List<ApplicationCA>> FindAllAsync(
         PetSetObservation set,
+        AclPolicy[] policies,
         string certificates,
         CancellationToken cancellationToken
     )
     {
-        if (await ListPoliciesAsync(set, cancellationToken) is not { } policies)
-        {
-            return [ApplicationCA.Unknown];
-        }
-
         var found = new List<ApplicationCA?>();
-        foreach (AclPolicy policy in policies)
+        foreach (AclPolicy policy in policies.Where(static policy => TokenNames.FindName(policy) is not null))
         {
             foreach (string namespaceName in TokenNames.GetSecretNamespaces(policy))
             {

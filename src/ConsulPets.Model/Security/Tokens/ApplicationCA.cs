@@ -14,6 +14,9 @@ internal sealed record ApplicationCA(
     // The kubelet needs this long to update the files of a running Pod.
     private static readonly TimeSpan MaxDeliveryTime = TimeSpan.FromSeconds(90);
 
+    /// <summary>Why Consul cannot list its policies now. Null if it has answered.</summary>
+    public string? ReadProblem { get; init; }
+
     /// <summary>Whether it has the certificates that clients must trust now.</summary>
     public bool IsCurrent { get; init; }
 
