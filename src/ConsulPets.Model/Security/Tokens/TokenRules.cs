@@ -36,6 +36,13 @@ internal static class TokenRules
         return new PlanRefusal(ErrorId.AclsNotEnabled, $"'{workload.Name}' has no ACLs, so it has no tokens.", advice);
     }
 
+    /// <summary>Returns whether a server refuses requests about tokens, as Consul 1.8 does after its start.</summary>
+    public static bool IsInLegacyMode(PetSetObservation set) =>
+        (set.Consul?.Members ?? []).Any(static member =>
+            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            && member.Tags.GetValueOrDefault("acls") == "2"
+        );
+
     public static PlanRefusal RefuseMissing(ObservedWorkload workload, string name)
     {
         // An ID can be the secret of a token, which no message may show.

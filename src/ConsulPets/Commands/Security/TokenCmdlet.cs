@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
 using ConsulPets.Hosting;
+using ConsulPets.Security;
 
 namespace ConsulPets.Commands;
 
@@ -19,14 +20,34 @@ public abstract class TokenCmdlet : ClusterCmdlet
     private protected async Task<(ClusterConnection Cluster, PetSetObservation Set)> OpenSetAsync(string activity)
     {
         ClusterConnection cluster = await OpenAsync();
-        using var readAhead = new ReadAhead(Resolver.GetCommandCache(cluster, PetSet).Reads, StopToken);
-        ObservedWorkload workload = await Resolver.FindOnePetSetAsync(cluster, PetSet);
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
+        ObservedWorkload workload;
+        PetSetObservation set;
+        using (new ReadAhead(Resolver.GetCommandCache(cluster, PetSet).Reads, StopToken))
+        {
+            workload = await Resolver.FindOnePetSetAsync(cluster, PetSet);
+            set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
+        }
+
+        var waiter = new ClusterWaiter(cluster.Clock, UnknownToken.MaxReplicationDelay)
+        {
+            PollInterval = static () => TimeSpan.FromSeconds(1),
+        };
+        if (TokenRules.IsInLegacyMode(set))
+        {
+            await waiter.TryWaitAsync(ObserveAgainAsync, StopToken);
+        }
+
         if (set.Consul is not { HasLeader: true })
         {
             ConsulPreconditions.Check(set)?.Throw(workload.FullName);
         }
 
         return (WithProgress(cluster, $"{activity} {workload.FullName}"), set);
+
+        async Task<string?> ObserveAgainAsync()
+        {
+            set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
+            return TokenRules.IsInLegacyMode(set) ? "the ACLs are starting" : null;
+        }
     }
 }
