@@ -73,6 +73,7 @@ internal static class WorkloadReader
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.FindCAConfigMap(workload.Annotations()),
             Protection = ParseProtection(workload),
+            HasOneEdit = workload.Count("metadata", "generation") == 2,
             AcceptedLoss = workload.Time("metadata", "annotations", DataLoss.AcceptedAnnotation),
             PendingProtection = ProtectionGoal.Parse(
                 workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)

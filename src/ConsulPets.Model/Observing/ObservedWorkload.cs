@@ -175,6 +175,9 @@ internal sealed record ObservedWorkload
     /// <summary>When a client last wrote its specification. Null if unknown.</summary>
     public DateTimeOffset? ChangedAt { get; init; }
 
+    /// <summary>Whether its specification has changed exactly once since its creation.</summary>
+    public bool HasOneEdit { get; init; }
+
     /// <summary>The names of the revisions that a command has replaced before their rollout was complete.</summary>
     public IReadOnlyList<string> IncompleteRevisions { get; init; } = [];
 

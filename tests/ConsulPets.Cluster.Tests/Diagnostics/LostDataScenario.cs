@@ -36,6 +36,25 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         Assert.True(shell.PassesQuietly());
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Empty_start_on_the_first_day_is_still_named_after_its_Events_have_expired(ClusterKind cluster)
+    {
+        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Detail -Match 'started empty'";
+        using var ns = new TestNamespace(cluster, "lostearly");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 {NoLossScenario.WithMesh}");
+        NoLossScenario.WaitUntilFirstClaimsAreDue(ns);
+        LoseAllVolumes(ns, shell);
+
+        new Kubectl(ns).Run("delete events --all");
+
+        PSObject check = shell.One(Check);
+        Assert.Equal(("Data", "Skipped"), (check.Text("Name"), check.Text("Result")));
+        string detail = check.Text("Detail");
+        shell.Paste(detail[detail.IndexOf("kubectl annotate", StringComparison.Ordinal)..]);
+        shell.None(Check);
+    }
+
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Release_that_was_never_changed_shows_its_loss(ClusterKind cluster)
     {

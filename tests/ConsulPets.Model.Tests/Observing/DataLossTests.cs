@@ -67,6 +67,63 @@ public sealed class DataLossTests
     }
 
     [Fact]
+    public void Late_claims_without_evidence_are_a_possible_loss()
+    {
+        DateTimeOffset time = Created.AddHours(1);
+        DataHistory history = Since(time) with { LacksEarlierPods = true };
+
+        Assert.Equal(time, DataLoss.FindPossible(WithClaimsFrom(time, time, time), history)?.Time);
+        Assert.Null(DataLoss.FindPossible(FirstClaims, history));
+    }
+
+    [Fact]
+    public void Second_loss_on_the_first_day_needs_no_Event()
+    {
+        DateTimeOffset time = Created.AddHours(2);
+        PetSetObservation set = WithClaimsFrom(time, time, time)
+            .Workload(static workload => workload with { AcceptedLoss = Created.AddHours(1) });
+
+        Assert.NotNull(DataLoss.Find(set, Since(time) with { LacksEarlierPods = true }));
+    }
+
+    [Theory]
+    [InlineData(-10, false)]
+    [InlineData(-60, true)]
+    [InlineData(10, true)]
+    public void Claims_after_days_can_be_the_first_if_a_quota_changed_just_before(int minutes, bool isLoss)
+    {
+        DataHistory history = Since(Yesterday) with
+        {
+            LacksEarlierPods = true,
+            QuotaChanges = [Yesterday.AddMinutes(minutes)],
+        };
+
+        Assert.Equal(isLoss, DataLoss.Find(NewClaims, history) is not null);
+    }
+
+    [Theory]
+    [InlineData(true, 9, false)]
+    [InlineData(true, 0, false)]
+    [InlineData(true, 5, true)]
+    [InlineData(false, 9, true)]
+    public void Claims_after_days_can_be_the_first_if_the_only_edit_can_have_added_the_replicas(
+        bool hasOneEdit,
+        int dayOfEdit,
+        bool isLoss
+    )
+    {
+        PetSetObservation set = NewClaims.Workload(workload =>
+            workload with
+            {
+                HasOneEdit = hasOneEdit,
+                ChangedAt = Created.AddDays(dayOfEdit),
+            }
+        );
+
+        Assert.Equal(isLoss, DataLoss.Find(set, Since(Yesterday) with { LacksEarlierPods = true }) is not null);
+    }
+
+    [Fact]
     public void Second_loss_is_certain_and_the_user_chooses_the_backup()
     {
         DatedBackup marked = Backup(Created.AddDays(1)) with { IsLastBeforeLoss = true };

@@ -11,14 +11,15 @@ internal sealed partial class DiagnosisReader
     /// <summary>Returns the observation with its cause and what each server reports itself, and the evidence.</summary>
     public async Task<(PetSetObservation Set, Evidence Evidence)> DiagnoseAsync(CancellationToken cancellationToken)
     {
-        Task<DataLoss?> lossTask = FindLossAsync(cancellationToken);
+        Task<DataHistory> historyTask = ReadHistoryAsync(cancellationToken);
         var evidence = new Evidence
         {
             Catalogs = await ReadOrEmptyAsync(
                 timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken),
                 cancellationToken
             ),
-            Loss = await lossTask,
+            Loss = DataLoss.Find(set, await historyTask),
+            PossibleLoss = DataLoss.FindPossible(set, await historyTask),
         };
         if (!Causes.HasSymptoms(set))
         {
@@ -57,11 +58,11 @@ internal sealed partial class DiagnosisReader
         return (observation with { Cause = Causes.Find(observation, evidence) }, evidence);
     }
 
-    private Task<DataLoss?> FindLossAsync(CancellationToken cancellationToken) =>
-        loss ??= new DataHistoryReader(cluster, set)
+    private Task<DataHistory> ReadHistoryAsync(CancellationToken cancellationToken) =>
+        history ??= new DataHistoryReader(cluster, set)
         {
             ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
-        }.FindLossAsync(cancellationToken);
+        }.ReadAsync(cancellationToken);
 
     private async Task<Evidence> AddSymptomsAsync(Evidence evidence, CancellationToken cancellationToken)
     {

@@ -65,7 +65,7 @@ internal sealed partial class DiagnosisReader
         Task<ProbeAccess> probeAccess = CheckProbeAccessAsync(cancellationToken);
 
         // Each request starts as soon as it can, because the API server can be far away.
-        _ = FindLossAsync(cancellationToken);
+        _ = ReadHistoryAsync(cancellationToken);
         JsonElement workloadJson = await workloadTask;
         var gitOps = new GitOpsReader(cluster.Api);
         Task<Result<ObservedBootstrap>> bootstrap = TryReadAsync(() =>

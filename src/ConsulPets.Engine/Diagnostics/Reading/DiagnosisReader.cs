@@ -15,7 +15,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     private Task<IReadOnlyList<ObservedNode>>? nodes;
     private Task<IReadOnlyList<ObservedCertificate>>? certificates;
     private Task<TemplateSources>? sources;
-    private Task<DataLoss?>? loss;
+    private Task<DataHistory>? history;
 
     /// <summary>Returns the certificates that the servers use.</summary>
     public Task<IReadOnlyList<ObservedCertificate>> ReadCertificatesAsync(CancellationToken cancellationToken) =>

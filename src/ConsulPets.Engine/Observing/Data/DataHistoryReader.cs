@@ -33,13 +33,15 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         );
         Task<ObservedClaim[]?> formerClaims = cluster.ReadOptionalAsync(ReadFormerClaimsAsync, cancellationToken);
         Task<bool> lacksEarlierPods = cluster.ReadOptionalAsync(LacksEarlierPodsAsync, cancellationToken);
-        await Task.WhenAll(origins, backups, formerClaims, lacksEarlierPods);
+        Task<DateTimeOffset[]?> quotaChanges = cluster.ReadOptionalAsync(ReadQuotaChangesAsync, cancellationToken);
+        await Task.WhenAll(origins, backups, formerClaims, lacksEarlierPods, quotaChanges);
         var history = new DataHistory
         {
             Origins = await origins,
             Backups = await backups ?? [],
             FormerClaims = await formerClaims ?? [],
             LacksEarlierPods = await lacksEarlierPods,
+            QuotaChanges = await quotaChanges ?? [],
         };
         if (history.Start is null && DataLoss.HasOnlyLaterClaims(set))
         {
@@ -134,6 +136,23 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         return !events
             .Select(static item => item.Time("metadata", "creationTimestamp"))
             .Any(time => time >= workload.Created && time <= start);
+    }
+
+    private async Task<DateTimeOffset[]> ReadQuotaChangesAsync(CancellationToken cancellationToken)
+    {
+        if (!DataLoss.NeedsReasonForDelay(set))
+        {
+            return [];
+        }
+
+        IReadOnlyList<JsonElement> quotas = await cluster.Api.ListAsync(
+            KubernetesResource.Quotas,
+            workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
+        return [.. quotas.Select(static quota => quota.LastWriteTime("spec")).OfType<DateTimeOffset>()];
     }
 
     private async Task<bool> IsFirstTermAsync(CancellationToken cancellationToken)

@@ -25,6 +25,9 @@ internal sealed record Evidence
     /// <summary>Read for each set with a leader, because such a set looks healthy.</summary>
     public DataLoss? Loss { get; init; }
 
+    /// <inheritdoc cref="DataLoss.FindPossible"/>
+    public DataLoss? PossibleLoss { get; init; }
+
     public IReadOnlyList<ObservedDisk> Disks { get; init; } = [];
 
     public ObservedLimits Limits { get; init; } = new();

@@ -10,7 +10,10 @@ internal static class DataCheck
 
     /// <summary>Returns what the check judges. Null if it does not run.</summary>
     public static object? FindSubject(PetSetSurroundings surroundings) =>
-        surroundings.Evidence.Loss ?? (object?)surroundings.Deep ?? surroundings.Entries;
+        surroundings.Evidence.Loss
+        ?? surroundings.Evidence.PossibleLoss
+        ?? (object?)surroundings.Deep
+        ?? surroundings.Entries;
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -19,9 +22,16 @@ internal static class DataCheck
             return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
         }
 
-        return subject.Surroundings.Deep is { } deep
-            ? Run(subject, deep.Data)
-            : CheckEntries(subject, subject.Surroundings.Entries!);
+        CheckVerdict? comparison = subject.Surroundings switch
+        {
+            { Deep: { } deep } => Run(subject, deep.Data),
+            { Entries: { } entries } => CheckEntries(subject, entries),
+            _ => null,
+        };
+        bool hasFinding = comparison is { Result: not (CheckResult.Passed or CheckResult.Skipped) };
+        return subject.Surroundings.Evidence.PossibleLoss is { } possibleLoss && !hasFinding
+            ? CheckVerdict.Skipped(possibleLoss.DescribeAsPossible(subject.Workload))
+            : comparison!;
     }
 
     public static CheckVerdict Run(CheckSubject subject, DataSurvey survey)

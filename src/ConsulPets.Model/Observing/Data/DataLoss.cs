@@ -16,6 +16,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     // A quota can reject the first claims until a person raises it, and a StatefulSet can begin without replicas.
     private static readonly TimeSpan MaxSetupTime = TimeSpan.FromDays(1);
 
+    // The controller tries to create a rejected claim again after at most 1,000 seconds.
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(17);
+
     // The clocks of nodes and of the API server differ by less, and no server gets a copy of the data this fast.
     private static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
 
@@ -33,6 +36,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
     /// <summary>Whether any backup is from before the loss, which proves that the servers had data.</summary>
     public bool HasEarlierBackup { get; init; }
+
+    /// <summary>Whether only the age of the claims shows the loss, which a very late first start can imitate.</summary>
+    public bool IsInferred { get; init; }
 
     /// <returns>Null if nothing shows a loss, or if the user has accepted it.</returns>
     public static DataLoss? Find(PetSetObservation set, DataHistory history)
@@ -67,8 +73,16 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
             LastBackup = FindLastBackup(earlierBackups, set.Workload),
             HasEarlierBackup = earlierBackups.Length > 0,
+            IsInferred = history.LacksEarlierPods && earlierBackups.Length == 0,
         };
     }
+
+    /// <summary>
+    /// Returns an empty start on claims that can be the first ones, or can have replaced them. A set without a loss
+    /// keeps no evidence that decides this.
+    /// </summary>
+    public static DataLoss? FindPossible(PetSetObservation set, DataHistory history) =>
+        Find(set, history) is null ? Find(set, history with { LacksEarlierPods = false }) : null;
 
     /// <summary>
     /// Returns the loss that the next backup Job can report, if nothing dates the data. Null if there can be none.
@@ -117,20 +131,39 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
     /// <summary>
     /// Returns the time before which an Event about another Pod shows that the current claims are not the first ones.
-    /// Null if their age alone decides that.
+    /// Null if a claim is as old as the StatefulSet.
     /// </summary>
-    public static DateTimeOffset? FindLateStart(PetSetObservation set)
-    {
-        DateTimeOffset? claimTime = FindOldestClaimTime(set);
-        bool isDuringSetup = claimTime - set.Workload.Created < MaxSetupTime;
-        return HasOnlyLaterClaims(set) && isDuringSetup ? claimTime + MaxFirstClaimDelay : null;
-    }
+    public static DateTimeOffset? FindLateStart(PetSetObservation set) =>
+        HasOnlyLaterClaims(set) ? FindOldestClaimTime(set) + MaxFirstClaimDelay : null;
+
+    /// <summary>Returns whether the claims came so late that only a known delay makes them the first ones.</summary>
+    public static bool NeedsReasonForDelay(PetSetObservation set) =>
+        FindOldestClaimTime(set) - set.Workload.Created >= MaxSetupTime;
 
     /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
 
     private static bool HadEarlierClaims(PetSetObservation set, DataHistory history) =>
-        HasOnlyLaterClaims(set) && !(FindLateStart(set) is not null && history.LacksEarlierPods);
+        HasOnlyLaterClaims(set) && !CanBeFirstClaims(set, history);
+
+    private static bool CanBeFirstClaims(PetSetObservation set, DataHistory history)
+    {
+        ObservedWorkload workload = set.Workload;
+        DateTimeOffset claimTime = FindOldestClaimTime(set)!.Value;
+        bool hadEarlierLoss = workload.AcceptedLoss is { } accepted && accepted < claimTime - SameMoment;
+        if (!history.LacksEarlierPods || hadEarlierLoss)
+        {
+            return false;
+        }
+
+        // The API server records no time for 'kubectl scale'.
+        bool isEditUndated = workload.ChangedAt is not { } editTime || editTime - workload.Created < SameMoment;
+        bool canHaveBegunEmpty =
+            workload.HasOneEdit && (isEditUndated || IsJustBeforeClaims(workload.ChangedAt!.Value));
+        return !NeedsReasonForDelay(set) || canHaveBegunEmpty || history.QuotaChanges.Any(IsJustBeforeClaims);
+
+        bool IsJustBeforeClaims(DateTimeOffset time) => time <= claimTime && claimTime - time < MaxRetryDelay;
+    }
 
     // After an earlier loss that nobody has dealt with, only the user knows whether the later backups have the data.
     private static DatedBackup? FindLastBackup(DatedBackup[] backups, ObservedWorkload workload)

@@ -9,9 +9,7 @@ internal static class DataLossAdvice
 
     public static Cause ToCause(this DataLoss loss, ObservedWorkload workload)
     {
-        string when = loss.Time is { } time
-            ? FormattableString.Invariant($" at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
-            : string.Empty;
+        string when = FormatTime(loss);
         var cause = new Cause(CauseKind.DataLost, "Data", $"The servers lost all data, and started empty{when}.", []);
         if (loss.Survivors.Count > 0)
         {
@@ -50,7 +48,14 @@ internal static class DataLossAdvice
 
         if (!loss.HasEarlierBackup)
         {
-            return cause with { Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}" };
+            return cause with
+            {
+                Detail = loss.IsInferred
+                    ? $"The servers started empty{when}, more than a day after their StatefulSet was created. "
+                        + "All data from before is lost."
+                    : cause.Detail,
+                Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
+            };
         }
 
         if (loss.LastBackup is not { } backup)
@@ -71,6 +76,15 @@ internal static class DataLossAdvice
         };
     }
 
+    /// <summary>Returns the note for the result of <see cref="DataLoss.FindPossible"/>.</summary>
+    public static string DescribeAsPossible(this DataLoss loss, ObservedWorkload workload)
+    {
+        Advice acceptance = Advice.Run("Otherwise, to end this note", Accept(loss, workload));
+        return $"The servers started empty{FormatTime(loss)}, later than their StatefulSet was created. "
+            + $"Nothing shows whether that was their first start. If they had data before, see {Runbook}. "
+            + acceptance.Format(workload.Scope);
+    }
+
     /// <summary>Returns the error of a command that cannot continue because of the loss.</summary>
     public static PlanRefusal ToRefusal(this DataLoss loss, ObservedWorkload workload, string reason)
     {
@@ -84,6 +98,11 @@ internal static class DataLossAdvice
     /// <summary>Returns the value of <see cref="DataLoss.AcceptedAnnotation"/> that ends the finding.</summary>
     public static string FormatAcceptance(this DataLoss loss) =>
         loss.Time!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private static string FormatTime(DataLoss loss) =>
+        loss.Time is { } time
+            ? FormattableString.Invariant($" at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+            : string.Empty;
 
     private static ShellCommand Accept(DataLoss loss, ObservedWorkload workload)
     {
