@@ -63,9 +63,17 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         {
             Deep = Deep,
         }.ReadAsync(cancellationToken);
+        Task<ObservedRelease>? release = set.Release is { } name
+            ? new ReleaseReader(cluster, observation, name).ReadAsync(cancellationToken)
+            : null;
         PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
-        surroundings = surroundings with { Evidence = evidence, Components = await components };
+        surroundings = surroundings with
+        {
+            Evidence = evidence,
+            Components = await components,
+            Release = release is null ? null : await release,
+        };
         if (!Deep && evidence.Loss is null)
         {
             surroundings = surroundings with

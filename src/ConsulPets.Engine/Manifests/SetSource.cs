@@ -10,9 +10,6 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload workload)
 {
-    // The revision of a killed Helm stays pending forever. Helm's default timeout for each wait is five minutes.
-    private static readonly TimeSpan MaxUpgradeDuration = TimeSpan.FromHours(1);
-
     private readonly KubernetesResource resource = KubernetesResource.FromKind(workload.Kind);
 
     /// <summary>
@@ -42,12 +39,15 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             return differences;
         }
 
-        // Helm marks a revision as deployed only after its hooks and waits, which can take minutes.
-        var pendingRelease = await ReadHelmReleaseAsync(HelmRevision.Pending, cancellationToken);
-        bool hasPendingValues =
-            pendingRelease.Workload is not null
-            && Compare(liveWorkload, pendingRelease, template, replicas).Values.Count == 0;
-        return hasPendingValues ? differences with { Values = [] } : differences;
+        // What a later attempt has applied is no drift, whether Helm is still running or has failed.
+        var attempt = await ReadHelmReleaseAsync(HelmRevision.Incomplete, cancellationToken);
+        if (attempt.Workload is null || attempt.Revision!.Number < release.Revision!.Number)
+        {
+            return differences;
+        }
+
+        SourceDifferences fromAttempt = Compare(liveWorkload, attempt, template, replicas);
+        return differences with { Values = [.. differences.Values.Intersect(fromAttempt.Values)] };
     }
 
     /// <summary>
@@ -260,13 +260,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             status,
             cancellationToken
         );
-        if (status == HelmRevision.Pending)
-        {
-            DateTimeOffset earliestStart = cluster.Clock.GetUtcNow() - MaxUpgradeDuration;
-            revisions = [.. revisions.TakeLast(1).Where(newest => newest.Created >= earliestStart)];
-        }
-
-        if (revisions is not [var revision])
+        if (revisions is not [.., var revision])
         {
             return (null, null);
         }

@@ -124,6 +124,7 @@ internal sealed partial class MeshPodReader
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
             UnreadySince = ready.Text("status") == "True" ? null : ready.Time("lastTransitionTime") ?? item.Created(),
+            Containers = role == MeshRole.ApiGateway ? [.. PodProblemReader.ParseContainers(pod)] : [],
             LacksNode = pod.Condition("PodScheduled").Text("status") == "False" || pod.IsOnLostNode(),
             IsTerminating = item.IsDeleting() || hasPodEnded || hasJobEnded,
             InjectorSettings = role == MeshRole.Injector ? ReadInjectorSettings(pod) : null,

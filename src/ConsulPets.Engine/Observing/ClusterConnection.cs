@@ -45,6 +45,12 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public Func<UnmanagedWorkload, CancellationToken, Task<Cause?>> FindUnmanagedCause { get; init; } =
         static (_, _) => Task.FromResult<Cause?>(null);
 
+    /// <summary>
+    /// Returns the error for a namespace, and optionally a name, whose Helm release has not created its servers.
+    /// </summary>
+    public Func<string, string?, CancellationToken, Task<ConsulPetsException?>> FindReleaseError { get; init; } =
+        static (_, _, _) => Task.FromResult<ConsulPetsException?>(null);
+
     /// <summary>Returns why the servers of a set can fail to catch up after an operation has restarted them.</summary>
     public Func<PetSetObservation, OperationKind, CancellationToken, Task<string[]>> FindRisks { get; init; } =
         static (_, _, _) => Task.FromResult<string[]>([]);

@@ -97,6 +97,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         var explainer = new MissingSetExplainer(cluster, namespaceName);
         notFound = await explainer.FindNamespaceErrorAsync(notFound.Target, cancellationToken)
             ?? await explainer.FindDeploymentErrorAsync(name, cancellationToken)
+            ?? await cluster.FindReleaseError(namespaceName, otherSets.Count == 0 ? null : name, cancellationToken)
             ?? await explainer.FindLeftoverErrorAsync(name, notFound, cancellationToken)
             ?? (otherSets.Count == 0 ? await explainer.FindExternalServersErrorAsync(cancellationToken) : null)
             ?? notFound;

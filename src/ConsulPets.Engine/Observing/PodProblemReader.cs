@@ -42,6 +42,7 @@ internal static class PodProblemReader
 
     public static IEnumerable<ObservedContainer> ParseContainers(JsonElement pod)
     {
+        DateTimeOffset podStarted = FindStartTime(pod);
         string[] kinds = ["initContainer", "container"];
         foreach (string kind in kinds)
         {
@@ -49,9 +50,19 @@ internal static class PodProblemReader
             {
                 JsonElement status = pod.Items("status", $"{kind}Statuses")
                     .FirstOrDefault(candidate => candidate.Text("name") == container.Text("name"));
-                yield return ParseContainer(container, status);
+                yield return ParseContainer(container, status) with
+                {
+                    PodStarted = podStarted,
+                };
             }
         }
+    }
+
+    // The first condition exists since Kubernetes 1.29.
+    private static DateTimeOffset FindStartTime(JsonElement pod)
+    {
+        string[] conditions = ["PodReadyToStartContainers", "Initialized"];
+        return conditions.Max(type => pod.Condition(type).Time("lastTransitionTime")) ?? pod.Created() ?? default;
     }
 
     private static ObservedContainer ParseContainer(JsonElement container, JsonElement status)

@@ -10,6 +10,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
 {
     private const int MaxServices = 5;
     private const int MaxGateways = 2;
+    private const int MaxListedInstances = 8;
 
     private readonly List<Fact> facts = [];
     private readonly List<CatalogInstance> gateways = [];
@@ -34,6 +35,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
             Add("Registration", Describe(instance));
         }
 
+        ListIfFew("Registration", [.. instances.Except(ownInstances)]);
         Intention[] outgoing = await ReadIntentionsAsync("source", name);
         await ReadIntentionsAsync("destination", name);
         IEnumerable<string> upstreams = ownInstances
@@ -43,7 +45,9 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
             .Except(["*", name]);
         foreach (string upstream in upstreams.Take(MaxServices))
         {
-            Add("Services that it calls", $"{upstream}: {Summarize(await ReadInstancesAsync(upstream))}");
+            CatalogInstance[] upstreamInstances = await ReadInstancesAsync(upstream);
+            Add("Services that it calls", $"{upstream}: {Summarize(upstreamInstances)}");
+            ListIfFew("Services that it calls", upstreamInstances);
         }
 
         await page.TryAsync("Ingress gateways", async token =>
@@ -73,6 +77,15 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
         ];
         return string.Join(", ", parts.OfType<string>());
     }
+
+    private static string DescribeOrigin(CatalogInstance instance) =>
+        instance switch
+        {
+            { SyncOrigin: { } origin } => $"by catalog sync from the namespace {origin.Namespace}",
+            { KubernetesService: { } service } =>
+                $"by the injector for {instance.Pod?.FullName} of the Service {service}",
+            _ => $"through the API on the node {instance.Node}",
+        };
 
     private static string Summarize(CatalogInstance[] instances)
     {
@@ -144,6 +157,18 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
 
     private Task<JsonElement> LookUpAsync(string path, CancellationToken cancellationToken) =>
         reads.Agent.LookUpAsync(path, "service:read", cancellationToken);
+
+    // A sidecar has the origin of its service.
+    private void ListIfFew(string subject, CatalogInstance[] instances)
+    {
+        CatalogInstance[] applications = [.. instances.Where(static instance => instance.SidecarOf is null)];
+        foreach (CatalogInstance instance in applications.Length <= MaxListedInstances ? applications : [])
+        {
+            string address = NetworkAddress.Join(instance.Address, instance.Port);
+            string health = instance.IsPassing ? "passing" : "not passing";
+            Add(subject, $"{instance.Service} at {address}, {health}, registered {DescribeOrigin(instance)}");
+        }
+    }
 
     private void Add(string subject, string text) =>
         facts.Add(new Fact(PageSection.Application, subject, text, FactPriority.High));

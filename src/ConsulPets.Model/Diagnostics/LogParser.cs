@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Reads Consul's log formats: text before 1.7, text since 1.7, and JSON.</summary>
+/// <summary>Reads Consul's log formats: text before 1.7, text since 1.7, JSON, and the text of consul-k8s.</summary>
 internal static partial class LogParser
 {
     /// <param name="previousEntry">The previous line. Stack traces and long values continue it.</param>
@@ -114,7 +114,8 @@ internal static partial class LogParser
         };
 
     [GeneratedRegex(
-        @"^\s*(?<time>\d{4}[-/]\d\d[-/]\d\d[T ]\S+) \[(?<level>[A-Z]+)\] +(?:(?<component>[\w.-]+): )?(?<message>.*)"
+        @"^\s*(?<time>\d{4}[-/]\d\d[-/]\d\d[T ]\S+)"
+            + @"(?: \[(?<level>[A-Z]+)\] +(?:(?<component>[\w.-]+): )?|\t(?<level>[A-Z]+)\t)(?<message>.*)"
     )]
     private static partial Regex TextLinePattern();
 

@@ -174,7 +174,8 @@ internal sealed record MeshFaults(MeshView View)
         MeshPod[] unselectedPods = [.. View.Pods.Where(pod => View.PodsWithoutService.Contains(pod.Id))];
         if (unselectedPods.Length > 0)
         {
-            yield return $"No Kubernetes Service selects {Describe(unselectedPods)}.";
+            yield return $"No Kubernetes Service selects {Describe(unselectedPods)}, which affects only these "
+                + "applications.";
         }
 
         MeshResource[] unsyncedResources =

@@ -70,6 +70,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <remarks>For a template, the last change of a Deployment that has too few ready Pods.</remarks>
     public DateTimeOffset? UnreadySince { get; init; }
 
+    /// <summary>Only read for an API gateway.</summary>
+    public IReadOnlyList<ObservedContainer> Containers { get; init; } = [];
+
     /// <summary>Whether no node accepts the Pod, or Kubernetes has lost contact with its node.</summary>
     public bool LacksNode { get; init; }
 

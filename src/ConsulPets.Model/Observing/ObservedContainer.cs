@@ -17,6 +17,9 @@ internal sealed record ObservedContainer(
 
     public bool Running => RunningSince is not null;
 
+    /// <summary>Since when its Pod can run containers. A reboot of the node changes this time.</summary>
+    public DateTimeOffset PodStarted { get; init; }
+
     /// <summary>
     /// Returns whether it has ended, or ends again and again and has not outlived its previous run yet.
     /// </summary>

@@ -21,7 +21,8 @@ internal static class ServicePodCheck
         string detail = $"The {failure.Workload} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}";
         if (isAnyPodReady && view.Set.ObservedAt - failure.Since < PodHealth.GracePeriod)
         {
-            return verdict with { Detail = $"{verdict.Detail} {detail}" };
+            CheckResult result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
+            return verdict with { Result = result, Detail = $"{verdict.Detail} {detail}" };
         }
 
         return new CheckVerdict(

@@ -170,6 +170,8 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
             FindCause = checker.FindCauseAsync,
             FindUnmanagedCause = (workload, cancellationToken) =>
                 DiagnosisReader.FindUnmanagedCauseAsync(cluster, workload, cancellationToken),
+            FindReleaseError = (namespaceName, name, cancellationToken) =>
+                new ReleaseFinder(cluster, namespaceName).FindErrorAsync(name, cancellationToken),
             FindRisks = (set, operation, cancellationToken) =>
                 new CapacityReader(cluster, set).ReadWarningsAsync(operation, cancellationToken),
             OnUsed = set =>

@@ -64,9 +64,11 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         var explainer = new MissingSetExplainer(cluster, namespaceName);
         ConsulPetsException? missingNamespace = await explainer.FindNamespaceErrorAsync(namespaceName, StopToken);
         string message = missingNamespace?.Message ?? $"Namespace '{namespaceName}' has no pet sets.";
-        if (await explainer.FindDeploymentErrorAsync(null, StopToken) is { } deployment)
+        ConsulPetsException? explanation = await cluster.FindReleaseError(namespaceName, null, StopToken)
+            ?? await explainer.FindDeploymentErrorAsync(null, StopToken);
+        if (explanation is not null)
         {
-            return $"{message} {deployment.Message} {deployment.Advice.Format(Location)}";
+            return $"{message} {explanation.Message} {explanation.Advice.Format(Location)}";
         }
 
         try

@@ -164,6 +164,7 @@ internal sealed partial class TargetResolver
         string hint = hasAddress ? "For servers outside Kubernetes, specify -Address. " : string.Empty;
         var explainer = new MissingSetExplainer(cluster, namespaceName);
         throw await explainer.FindNamespaceErrorAsync(namespaceName, cmdlet.StopToken)
+            ?? await cluster.FindReleaseError(namespaceName, null, cmdlet.StopToken)
             ?? await explainer.FindDeploymentErrorAsync(null, cmdlet.StopToken)
             ?? new ConsulPetsException(
                 ErrorId.PetSetNotFound,

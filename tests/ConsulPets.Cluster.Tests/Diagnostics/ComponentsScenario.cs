@@ -57,6 +57,41 @@ public sealed class ComponentsScenario
         );
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Native_sidecar_that_is_not_ready_takes_its_agent_out_of_service(ClusterKind cluster)
+    {
+        using var set = new BrokenSet(TestCluster.Get(cluster), "sidecar", "-Replicas 1");
+        set.Ns.Api.Create(
+            $$"""
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: { name: agents }
+            spec:
+              selector: { matchLabels: { app: agents } }
+              template:
+                metadata: { labels: { app: agents } }
+                spec:
+                  terminationGracePeriodSeconds: 1
+                  initContainers:
+                    - name: sidecar
+                      image: "{{set.Ns.Cluster.ConsulImage}}"
+                      restartPolicy: Always
+                      env: [{ name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
+                      command: [sleep, "3600"]
+                      readinessProbe: { exec: { command: [sh, -c, '[ "$NODE" = node-1 ]'] } }
+                  containers:
+                    - name: consul
+                      image: "{{set.Ns.Cluster.ConsulImage}}"
+                      command: [consul, agent, -data-dir=/tmp/data, -retry-join=consul, -hcl=disable_update_check=true]
+            """
+        );
+
+        string detail = set.Shell.WaitForCheck("Components", "Warning", targets: ["agents"]).Text("Detail");
+
+        Assert.Matches("1 of 3 Pods working.*container 'sidecar'", detail);
+        Assert.Matches("'sidecar' running unready", $"{set.Shell.One("Get-ConsulDiagnostic consul @kube")}");
+    }
+
     private static void AddAgent(BrokenSet set, string name, string option) =>
         set.Ns.Api.Create(
             $"""

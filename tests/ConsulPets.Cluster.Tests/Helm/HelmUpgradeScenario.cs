@@ -31,7 +31,7 @@ public sealed class HelmUpgradeScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Set_has_the_values_of_an_upgrade_that_still_runs_its_hooks(ClusterKind cluster)
+    public void Set_has_the_values_of_an_upgrade_that_still_runs_its_hooks_or_has_failed(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "pending");
         using Shell shell = ns.OperatorShell();
@@ -44,7 +44,7 @@ public sealed class HelmUpgradeScenario
         Assert.Matches("^The set has the values of the Helm release 'consul'", Source(shell));
 
         SetStatus("v2", "failed");
-        Assert.StartsWith("The set differs from its source.", Source(shell), StringComparison.Ordinal);
+        Assert.Matches("^The set has the values of the Helm release 'consul'", Source(shell));
 
         void SetStatus(string revision, string status) =>
             ns.Api.Patch(

@@ -99,7 +99,7 @@ public sealed class ApplicationsTests
     }
 
     [Theory]
-    [InlineData("true", "Passed: .*anonymous token")]
+    [InlineData("true", "Passed: .*harmless unless.*-For Dns")]
     [InlineData("false", "Warning: .*ACLs are off")]
     public void Empty_DNS_answer_is_a_fault_only_without_ACLs(string acls, string pattern)
     {

@@ -128,11 +128,37 @@ public sealed class ComponentsTests
     public void Scale_to_zero_old_Job_and_one_application_are_notes()
     {
         AssertDeep("^Passed .*scaled to zero", Injector() with { Replicas = 0 });
-        AssertDeep("^Passed .*no part waits", Job(Broken with { HasEnded = true }), Injector(Working));
+        AssertDeep("^Skipped .*no Pod waits", Job(Broken with { HasEnded = true }), Injector(Working));
 
         PodState application = Broken with { Purpose = AgentPodPurpose.Application };
         AssertDeep("^Passed .*Test-ConsulService", Shop(Working, application));
         AssertDeep("^Passed", Shop(application with { HasApplicationFault = true }));
+    }
+
+    [Fact]
+    public void Component_that_its_manifest_has_not_stopped_is_a_warning() =>
+        AssertDeep(
+            "^Warning .*sync is scaled to zero",
+            Component("sync", ObservedComponent.Sync) with
+            {
+                Replicas = 0,
+                IsStoppedByAccident = true,
+            }
+        );
+
+    [Fact]
+    public void Container_that_keeps_exiting_is_a_fault_between_two_exits_and_during_a_rollout()
+    {
+        var crash = new ContainerCrash("main", Code: 1, Exits: 2, IsRepeated: true);
+        PodState application = Working with { Purpose = AgentPodPurpose.Application, Crash = crash };
+
+        AssertDeep("^Warning .*keeps exiting", Injector(Working with { Crash = crash }));
+        AssertDeep("^Warning ", Injector(Working, Pod(isReady: false, seconds: 5) with { Crash = crash }));
+        AssertDeep(
+            "^Skipped .*only if it repeats",
+            Injector(Working with { Crash = crash with { IsRepeated = false } })
+        );
+        AssertDeep("^Passed .*Test-ConsulService", Shop(application));
     }
 
     [Fact]

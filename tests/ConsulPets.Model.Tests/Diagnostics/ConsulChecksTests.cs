@@ -27,7 +27,7 @@ public class ConsulChecksTests
         );
         Assert.DoesNotContain(checks, static check => check.Result is CheckResult.Failed or CheckResult.Unknown);
         Assert.Equal(
-            PetSetChecks.Names.Except(["ColdStart", "Data", "Applications", "Mesh"]).Order(),
+            PetSetChecks.Names.Except(["Release", "ColdStart", "Data", "Applications", "Mesh"]).Order(),
             checks.Select(static check => check.Name).Order()
         );
         Assert.True(PetSetChecks.IsSuccess(checks));
@@ -407,7 +407,7 @@ public class ConsulChecksTests
             CheckInput around = CheckInput.Of(observation);
             IReadOnlyList<ConsulPetSetCheck> checks = around.Run();
             Assert.Equal(
-                ["Data", "ColdStart", "Applications", "Mesh"],
+                ["Release", "Data", "ColdStart", "Applications", "Mesh"],
                 PetSetChecks.Names.Except(checks.Select(static check => check.Name))
             );
             Assert.All(checks, static check => Assert.NotEmpty(check.Detail));

@@ -31,6 +31,7 @@ public sealed class KnownLineTests
                 "==> failed to setup node ID: failed to write NodeID to disk: "
                     + "open /consul/data/node-id: permission denied"
             },
+            { "VolumeNotWritable", "chown: /consul/config: Read-only file system" },
             { "EntryPointNeedsRoot", "chown: /consul/data: Operation not permitted" },
             { "EntryPointNeedsRoot", "su-exec: setgroups(1000): Operation not permitted" },
             {

@@ -144,6 +144,26 @@ public sealed class LastingTroubleTests
     }
 
     [Theory]
+    [InlineData(1, "kubectl delete pod consul-0")]
+    [InlineData(3, "'Rolling out a change yourself'")]
+    public void Update_is_not_suggested_for_servers_that_it_cannot_ask(int replicas, string step)
+    {
+        string[] names = [.. Enumerable.Range(0, replicas).Select(static ordinal => $"consul-{ordinal}")];
+        PetSetObservation set = Given.Healthy(replicas).NoConsul().NotReadyFor(300, names);
+        var evidence = new Evidence
+        {
+            Certificates = [new("consul-0", Given.Now.AddYears(1)) { AsksForClient = true }],
+            Changes = [new("ConfigMap", "settings", Given.Now.AddSeconds(-302), "helm")],
+            Start = new() { Probes = [new("readiness", "curl -k https://127.0.0.1:8501", false, default)] },
+        };
+
+        Cause cause = Started(set, Given.Now.AddSeconds(-300)).CauseOf(evidence)!;
+
+        Assert.Contains("which the readiness probe lacks", cause.Detail, StringComparison.Ordinal);
+        Assert.Contains(step, cause.Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(600, null, true)]
     [InlineData(600, "The Secret with the token does not exist.", false)]
     [InlineData(10, null, false)]

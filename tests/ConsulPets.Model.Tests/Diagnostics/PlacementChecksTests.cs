@@ -135,7 +135,7 @@ public class PlacementChecksTests
             static _ => CheckInput.Healthy(1).Budgets(CheckInput.Budget("consul", maxUnavailable: "0")),
             "Budget",
             CheckResult.Passed,
-            "a drain waits",
+            "no eviction, which is right",
             null
         ),
         ["no budget on Kubernetes 1.20"] = (

@@ -127,10 +127,10 @@ public class PodChecksTests
             "kubectl describe node worker-2"
         ),
         ["Pod with many restarts"] = (
-            static a => a.WithObservation(static l => l.Pod("consul-1", static p => p with { Restarts = 4 })),
+            static a => a.WithObservation(static l => l.Pod("consul-1", static p => Crashing(p, restarts: 4))),
             "Pods",
             CheckResult.Warning,
-            "consul-1 restarted 4 times",
+            "keeps exiting (4 times",
             "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["Pod that commands have restarted"] = (
@@ -144,7 +144,7 @@ public class PodChecksTests
             static a => a.WithObservation(static l => l.Pod("consul-1", static p => RestartedInPlace(p, crashes: 5))),
             "Pods",
             CheckResult.Warning,
-            "consul-1 restarted 5 times",
+            "keeps exiting (5 times",
             "Get-ConsulPetLog consul -Pet consul-1 -Previous -Tail 50"
         ),
         ["Pod without its image"] = (
@@ -329,10 +329,16 @@ public class PodChecksTests
         );
     }
 
+    private static ObservedPod Crashing(ObservedPod pod, int restarts)
+    {
+        DateTimeOffset lastExit = Given.Now.AddMinutes(-1);
+        var end = new ContainerTermination(1, "Error", lastExit, TimeSpan.FromMinutes(3));
+        return pod with { Restarts = restarts, Containers = [new(pod.Container, true, lastExit, restarts, null, end)] };
+    }
+
     private static ObservedPod RestartedInPlace(ObservedPod pod, int crashes) =>
-        pod with
+        Crashing(pod, restarts: 4 + crashes) with
         {
-            Restarts = 4 + crashes,
             LastInPlaceRestart = new("run", Given.Now.AddHours(-1), "previous", null, Restarts: 3),
         };
 

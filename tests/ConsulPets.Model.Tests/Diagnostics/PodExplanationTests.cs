@@ -117,6 +117,31 @@ public sealed class PodExplanationTests
     public void Probe_is_quoted_unless_the_log_explains_it(string report, string line, bool isQuoted) =>
         Assert.Equal(isQuoted, Explain(Pod, [new("a", "Unhealthy", report)], [line]).Contains(report));
 
+    [Fact]
+    public void Last_error_of_a_run_that_has_ended_comes_first() =>
+        Assert.Matches(
+            "says: \"cannot sync\"",
+            Explain(Pod with { HasRestarted = true }, "no license, failed", "cannot sync", "cannot sync", "bye")
+        );
+
+    [Fact]
+    public void Errors_of_a_shutdown_do_not_hide_the_error_that_began_it()
+    {
+        string[] lines =
+        [
+            "2026-01-01T12:00:00.000Z\tINFO\tsetup\tUnable to validate the license",
+            "2026-01-01T12:00:00.000Z\tERROR\tCould not wait for the cache",
+            "example.org/controller.(*Controller).Start",
+            "\texample.org/controller.go:12",
+            .. "abcd".Select(static kind => $"2026-01-01T12:00:00.000Z\tERROR\tcannot fetch {kind}: canceled"),
+        ];
+        IReadOnlyList<LogLine> log = LogTail.Parse(lines.Select(static line => (Start, line)));
+
+        Complaint complaint = Assert.Single(LogExcerpt.FindComplaints(log, Start, endsWithExit: true));
+
+        Assert.Equal("\"Could not wait for the cache\".", LogExcerpt.Quote(complaint.Line.Text));
+    }
+
     private static string Explain(PodState pod, params string[] lines) => Explain(pod, [], lines);
 
     // The lines are ten seconds apart.

@@ -133,7 +133,7 @@ public class RepeatedLineTests
                     ),
                 }
             );
-        Assert.Equal(CheckResult.Passed, input["Serving"].Result);
+        Assert.Equal(CheckResult.Skipped, input["Serving"].Result);
     }
 
     [Fact]

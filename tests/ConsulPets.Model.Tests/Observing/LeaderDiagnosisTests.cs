@@ -152,7 +152,18 @@ public class LeaderDiagnosisTests
             ),
             LeaderLoss.TwoClusters,
             "two clusters: consul-0 and consul-1",
-            "Repair-ConsulQuorum consul -WhatIf"
+            "Get-ConsulPet -PetSet consul"
+        ),
+        ["three clusters"] = (
+            Leaderless(
+                3,
+                Survivor("consul-0", voters: ["consul-0"]),
+                Survivor("consul-1", voters: ["consul-1"]),
+                Survivor("consul-2", voters: ["consul-2"])
+            ),
+            LeaderLoss.TwoClusters,
+            "3 clusters",
+            "Get-ConsulPet -PetSet consul"
         ),
         ["the first server of a new set is ready for the election"] = (
             Leaderless(3, Survivor("consul-0", index: 1, term: 1, voters: Three), Empty("consul-1"), Empty("consul-2")),
@@ -191,7 +202,8 @@ public class LeaderDiagnosisTests
                 .Run()
                 .Single(static check => check.Name == "Leader");
             Assert.Equal((CheckResult.Failed, fix), (check.Result, check.Fix));
-            Assert.Contains(fix, ConsulPreconditions.Check(set)!.RecommendedAction, StringComparison.Ordinal);
+            string nextStep = loss == LeaderLoss.TwoClusters ? "docs/runbooks/no-leader.md" : fix;
+            Assert.Contains(nextStep, ConsulPreconditions.Check(set)!.RecommendedAction, StringComparison.Ordinal);
         }
     }
 

@@ -149,6 +149,49 @@ public sealed class SharedAgentTests : FakeShellTest
         Assert.Matches(expected, Check(containers, pod => SetOwner(pod, "StatefulSet", name), FailedInit));
     }
 
+    [Theory]
+    [InlineData("agent", false, Warning)]
+    [InlineData("agent:8500 web", true, Warning)]
+    [InlineData("agent:8500 web", false, "Passed")]
+    public void Unready_sidecar_takes_a_shared_agent_out_of_its_Service(
+        string containers,
+        bool hasService,
+        string expected
+    )
+    {
+        const string UnreadySidecar = """
+            { "phase": "Running", "conditions": [{ "type": "Ready", "status": "False", "reason": "Unready" }],
+              "initContainerStatuses": [{ "name": "sidecar", "state": { "running": {} } }],
+              "containerStatuses": [{ "name": "consul", "ready": true, "state": { "running": {} } }] }
+            """;
+        AddService(hasService ? "1" : "2", """{ "port": 8500 }""");
+        Set.Consul.Members.Add(new FakeMember("pool-1", "10.9.0.8", "id1") { Role = "node" });
+        Set.Consul.Members.Add(new FakeMember("pool-2", "10.9.0.9", "id2") { Role = "node" });
+
+        Assert.Matches(expected, Check(containers, brokenStatus: UnreadySidecar));
+    }
+
+    [Fact]
+    public void Ready_agent_that_keeps_exiting_is_a_warning_with_the_log_of_its_previous_run()
+    {
+        const string BetweenCrashes = """
+            { "phase": "Running", "conditions": [{ "type": "Ready", "status": "True" }],
+              "containerStatuses": [{ "name": "consul", "ready": true, "restartCount": 2,
+                "state": { "running": { "startedAt": "2026-11-22T19:59:00Z" } },
+                "lastState": { "terminated":
+                  { "exitCode": 1, "startedAt": "2026-11-22T19:56:00Z", "finishedAt": "2026-11-22T19:59:00Z" } } }] }
+            """;
+        Set.Consul.Members.Add(new FakeMember("pool-1", "10.9.0.8", "id1") { Role = "node" });
+        Set.Consul.Members.Add(new FakeMember("pool-2", "10.9.0.9", "id2") { Role = "node" });
+        Server.On("GET", ".*/pods/pool-./log", static call =>
+        {
+            bool isPrevious = call.Request.Query.Contains("previous=true", StringComparison.Ordinal);
+            return call.TextAsync(200, $"2026-11-22T19:59:00.0Z error in the {(isPrevious ? "last" : "new")} run\n");
+        });
+
+        Assert.Matches("Warning: .*keeps exiting.*error in the last run", Check("agent", brokenStatus: BetweenCrashes));
+    }
+
     private static void SetOwner(JsonNode pod, string kind, string name) =>
         pod["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject { ["kind"] = kind, ["name"] = name });
 

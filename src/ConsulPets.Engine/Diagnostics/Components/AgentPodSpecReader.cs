@@ -52,7 +52,8 @@ internal static partial class AgentPodSpecReader
             HasApplication: containers.Any(item => item.Text("name") != agentName && IsApplication(item))
         )
         {
-            HasAddress = hasServicePort || (offersApi && hasAddressForAllPorts),
+            HasService = hasServicePort,
+            HasAddress = offersApi && hasAddressForAllPorts,
         };
     }
 

@@ -29,6 +29,18 @@ internal sealed class ComponentPodReader(PetSetObservation set)
         };
     }
 
+    /// <summary>Returns whether a Pod has a fault that is one of Consul only if a Service leads to its agent.</summary>
+    public bool NeedsServices(JsonElement pod, PodState state)
+    {
+        if (state.Purpose == AgentPodPurpose.Agent || state.IsDeleting)
+        {
+            return false;
+        }
+
+        PodState[] agentAndPod = [state, stateReader.Read(pod)];
+        return agentAndPod.Any(part => PodHealth.HasLastingFault(part, hasWorkingPeer: false, set.ObservedAt));
+    }
+
     private AgentContainer ReadAgent(JsonElement pod, string name, IEnumerable<JsonElement> services)
     {
         List<string> addresses =
@@ -50,6 +62,7 @@ internal sealed class ComponentPodReader(PetSetObservation set)
             IsReady = status.Is("ready"),
             Problem = stateReader.DescribeContainerProblem(pod, status),
             Kill = stateReader.FindKill(pod, status),
+            Crash = stateReader.FindCrash(pod, name),
             SharedPod = sharesPod ? AgentPodSpecReader.Read(pod, container, services) : null,
         };
     }

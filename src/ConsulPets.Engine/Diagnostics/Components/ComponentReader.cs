@@ -69,6 +69,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         IEnumerable<ObservedComponent> faultyComponents = faults
             .Lasting.Concat(faults.Find(ComponentHealth.Starting))
             .Concat(faults.Find(ComponentHealth.Starting).Select(faults.FindBlockingJob).OfType<ObservedComponent>())
+            .Concat(faults.Find(ComponentHealth.Restarted))
             .Concat(components.Values.Where(IsJobOfMissingToken))
             .Distinct()
             .Take(MaxExplained);
@@ -112,11 +113,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
     private async Task<ObservedFailure?> AddApplicationsAsync(PodSearch search, CancellationToken cancellationToken)
     {
         ObservedFailure? failure = null;
-        foreach (
-            IGrouping<string, JsonElement> pods in search.ApplicationsWithBrokenAgent.GroupBy(static pod =>
-                pod.Namespace()
-            )
-        )
+        foreach (IGrouping<string, JsonElement> pods in search.FaultySharedPods.GroupBy(static pod => pod.Namespace()))
         {
             Result<IReadOnlyList<JsonElement>> list = await cluster.ReadEvidenceAsync<IReadOnlyList<JsonElement>>(
                 async token => await cluster.Api.ListAsync(KubernetesResource.Services, pods.Key, null, null, token),
@@ -174,10 +171,25 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             components[id] = component with
             {
                 Replicas = replicas,
+                IsStoppedByAccident = replicas == 0 && !IsSizeFromManifest(kind, workload),
                 CreationFailure = failure,
                 LastChange = hasListedPods ? workload.LastWriteTime() : null,
             };
         }
+    }
+
+    // The tool that applies a Deployment owns its selector. The nodes decide the size of a DaemonSet.
+    private static bool IsSizeFromManifest(string kind, JsonElement workload)
+    {
+        if (kind == "DaemonSet")
+        {
+            return workload.Number("status", "observedGeneration") is null;
+        }
+
+        JsonElement[] owners = [.. workload.Items("metadata", "managedFields")];
+        return owners.Length == 0 || owners.Any(static owner => Owns(owner, "replicas") && Owns(owner, "selector"));
+
+        static bool Owns(JsonElement owner, string field) => owner.Find("fieldsV1", "f:spec", $"f:{field}") is not null;
     }
 
     private Task<Result<JsonElement[]>> ListReleaseAsync(
@@ -259,7 +271,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             if (detector.FindAgentContainer(pod) is not null)
             {
                 ComponentPod agent = podReader.Read(pod);
-                if (IsApplicationWithBrokenAgent(agent.State))
+                if (podReader.NeedsServices(pod, agent.State))
                 {
                     applications.Add(pod.Clone());
                 }
@@ -276,17 +288,13 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
         }
     }
 
-    private bool IsApplicationWithBrokenAgent(PodState pod) =>
-        pod is { Purpose: AgentPodPurpose.Application, HasApplicationFault: false, IsDeleting: false }
-        && PodHealth.HasLastingFault(pod, hasWorkingPeer: false, set.ObservedAt);
-
     /// <param name="Agents">The Pods outside the release that run a client agent for the set.</param>
-    /// <param name="ApplicationsWithBrokenAgent">Further such Pods, which cannot be judged without Services.</param>
+    /// <param name="FaultySharedPods">Further such Pods, which cannot be judged without Services.</param>
     /// <param name="WaitingNamespaces">Where a Pod asks for a sidecar, and has none.</param>
     /// <param name="Namespace">The namespace that was searched. Null for all.</param>
     private sealed record PodSearch(
         List<ComponentPod> Agents,
-        List<JsonElement> ApplicationsWithBrokenAgent,
+        List<JsonElement> FaultySharedPods,
         SortedSet<string> WaitingNamespaces,
         string? Namespace,
         int PodCount

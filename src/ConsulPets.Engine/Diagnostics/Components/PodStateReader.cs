@@ -6,9 +6,6 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Reads what the status of any Pod says about it.</summary>
 internal sealed class PodStateReader(DateTimeOffset now)
 {
-    // The kubelet's pauses before this many restarts add up to more than two minutes.
-    private const int CrashLoopRestarts = 5;
-
     private static readonly TimeSpan MaxInitDuration = TimeSpan.FromMinutes(1);
 
     public PodState Read(JsonElement pod)
@@ -20,17 +17,11 @@ internal sealed class PodStateReader(DateTimeOffset now)
             .. pod.Items("status", "containerStatuses"),
         ];
         string? unreadyContainer = statuses.FirstOrDefault(static status => !status.Is("ready")).TextOrNull("name");
-        container ??= unreadyContainer;
+        ContainerCrash? crash = FindCrash(pod);
+        container ??= unreadyContainer ?? crash?.Container;
         container ??= pod.Items("spec", "containers").FirstOrDefault().Text("name");
         JsonElement containerStatus = statuses.FirstOrDefault(status => status.Text("name") == container);
         JsonElement ready = pod.Condition("Ready");
-
-        // Without a readiness probe, a container that keeps crashing is ready for a moment after each start.
-        bool keepsCrashing =
-            problem is not null
-            && containerStatus.Count("restartCount") >= CrashLoopRestarts
-            && WasLastRunShort(containerStatus);
-        DateTimeOffset? readyChanged = keepsCrashing ? null : ready.Time("lastTransitionTime");
         bool isReady = ready.Text("status") == "True";
         MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
 
@@ -47,7 +38,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
         }
 
         DateTimeOffset since = PodHealth.FindStartOfState(
-            readyChanged ?? pod.Created() ?? now,
+            ready.Time("lastTransitionTime") ?? pod.Created() ?? now,
             containerStatus.Time("state", "running", "startedAt"),
             containerStatus.Count("restartCount")
         );
@@ -55,7 +46,8 @@ internal sealed class PodStateReader(DateTimeOffset now)
         {
             Problem = problem,
             Kill = kills.FirstOrDefault(kill => kill.Container == container) ?? kills.FirstOrDefault(),
-            HasRestarted = IsBetweenCrashes(containerStatus),
+            Crash = crash,
+            HasRestarted = containerStatus.Find("state", "running") is not null && HasCrashed(pod, containerStatus),
             HasStarted =
                 containerStatus.Find("state", "running") is not null
                 || FindTermination(containerStatus).ValueKind == JsonValueKind.Object,
@@ -82,6 +74,15 @@ internal sealed class PodStateReader(DateTimeOffset now)
         FindContainerProblem(pod, status, blocksStart: false) is { } problem
             ? $"its container '{status.Text("name")}' {problem}"
             : null;
+
+    /// <param name="container">Null for any container of the Pod.</param>
+    public ContainerCrash? FindCrash(JsonElement pod, string? container = null)
+    {
+        IEnumerable<ObservedContainer> containers = PodProblemReader
+            .ParseContainers(pod)
+            .Where(item => container is null || item.Name == container);
+        return ContainerCrash.Find(containers, now);
+    }
 
     /// <summary>Returns the last end of a container if it was for lack of memory, and still matters.</summary>
     public MemoryKill? FindKill(JsonElement pod, JsonElement status)
@@ -140,17 +141,9 @@ internal sealed class PodStateReader(DateTimeOffset now)
     private bool HasEndedWithin(JsonElement status, TimeSpan window) =>
         FindTermination(status).Time("finishedAt") is { } endTime && now - endTime < window;
 
-    private bool IsBetweenCrashes(JsonElement status) =>
-        !status.Is("ready")
-        && status.Find("state", "running") is not null
-        && status.Count("restartCount") >= 2
-        && FindTermination(status).Count("exitCode") != 0
-        && HasEndedWithin(status, ContainerCauses.MaxBackOff);
-
-    private static bool WasLastRunShort(JsonElement status) =>
-        status.Time("lastState", "terminated", "startedAt") is { } startTime
-        && status.Time("lastState", "terminated", "finishedAt") is { } endTime
-        && endTime - startTime < PodHealth.GracePeriod;
+    // After one exit, a container that runs and is not ready is only starting.
+    private bool HasCrashed(JsonElement pod, JsonElement status) =>
+        FindCrash(pod, status.Text("name")) is { } crash && (status.Is("ready") || crash.Exits > 1);
 
     private static WorkloadId GetOwner(JsonElement pod)
     {
@@ -171,7 +164,11 @@ internal sealed class PodStateReader(DateTimeOffset now)
         JsonElement scheduledCondition = pod.Condition("PodScheduled");
         if (scheduledCondition.Text("status") == "False")
         {
-            return (null, $"no node accepts it: {scheduledCondition.Text("message")}");
+            // The rest says that evicting other Pods would not help.
+            string[] parts = scheduledCondition
+                .Text("message")
+                .Split([" no new claims", " preemption:"], StringSplitOptions.None);
+            return (null, $"no node accepts it: {parts[0]}");
         }
 
         bool isPending = pod.Text("status", "phase") == "Pending";
@@ -208,7 +205,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
         DateTimeOffset? startTime = status.Time("state", "running", "startedAt");
         JsonElement termination = FindTermination(status);
-        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart || IsBetweenCrashes(status)))
+        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart || HasCrashed(pod, status)))
         {
             return $"fails with exit code {termination.Count("exitCode")} ({termination.Text("reason")})";
         }

@@ -12,6 +12,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
     public static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(2);
 
     private readonly List<Fact> facts = [];
+    private IReadOnlyList<ObservedServer> servers = [];
 
     public static string ModuleVersion => typeof(DiagnosticSummary).Assembly.GetName().Version!.ToString(3);
 
@@ -34,7 +35,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         NameSkippedLogs();
 
         // The checks come after the logs, because a server logs the requests that it denies.
-        await Task.WhenAll(secretsRead, target.IsPetSet ? RunChecksAsync() : Task.CompletedTask);
+        await Task.WhenAll(secretsRead, RunChecksAsync());
 
         AddVersions(await versionRead);
         AddFindings();
@@ -42,6 +43,9 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         InstalledPod[] pods = [.. Installation.Pods];
         var workloadFacts = new WorkloadFacts(target, reads.Now);
         facts.AddRange(Installation.Workloads.SelectMany(workloadFacts.Describe));
+        facts.AddRange(ClientSettings.Describe(servers));
+        facts.AddRange(Installation.UnusedClaims.Select(workloadFacts.DescribeUnusedClaim));
+        facts.AddRange(ReleaseFacts.Describe(Installation.ReleaseObjects));
         facts.AddRange(Installation.UnsyncedResources.Select(workloadFacts.Describe));
         facts.AddRange(Installation.NetworkPolicies.Select(NetworkFacts.DescribePolicy));
         facts.AddRange(Installation.Services.Select(service => NetworkFacts.DescribeService(service, pods)));
@@ -52,8 +56,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
     /// <param name="applicationFacts">The facts about an application, which come first in each section.</param>
     public string Render(IEnumerable<Fact> applicationFacts)
     {
-        WorkloadId servers = target.Servers;
-        string title = FormattableString.Invariant($"Consul in {servers.Namespace}/{servers.Name} at {reads.Now:u}");
+        string title = FormattableString.Invariant($"Consul in {target.Workload.FullName} at {reads.Now:u}");
         return SummaryPage.Render(title, [.. applicationFacts, .. facts, .. reads.Unread], reads.Filter);
     }
 
@@ -76,11 +79,38 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
     }
 
     private Task<bool> RunChecksAsync() =>
-        reads.TryAsync(
-            "Checks",
-            async token => Checks = await new PetSetChecker(reads.Cluster).RunAsync(target.Workload, token),
-            CheckTimeout
+        reads.TryAsync("Checks", target.IsOnlyRelease ? CheckReleaseAsync : CheckServersAsync, CheckTimeout);
+
+    private async Task CheckServersAsync(CancellationToken cancellationToken)
+    {
+        if (!target.IsPetSet)
+        {
+            throw new IOException($"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
+        }
+
+        var checker = new PetSetChecker(reads.Cluster);
+        (PetSetObservation set, PetSetSurroundings surroundings) = await checker.ObserveAsync(
+            target.Workload,
+            cancellationToken
         );
+        Checks = PetSetChecks.Run(set, surroundings);
+        servers = set.Servers;
+        if (servers.All(static server => server.Settings.Count == 0))
+        {
+            reads.AddUnread("Settings in effect", "No server has reported them. The token needs agent:read.");
+        }
+    }
+
+    private async Task CheckReleaseAsync(CancellationToken cancellationToken)
+    {
+        var finder = new ReleaseFinder(reads.Cluster, target.Servers.Namespace);
+        CheckVerdict verdict = ReleaseCheck.Evaluate(
+            await finder.ReadAsync(target.Workload, cancellationToken),
+            reads.Now
+        );
+        string text = $"The release has no servers. {verdict.Detail}";
+        facts.Add(new Fact(PageSection.Findings, null, text, FactPriority.High));
+    }
 
     private async Task<string> ReadKubernetesVersionAsync()
     {
@@ -93,7 +123,10 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
 
     private void AddVersions(string kubernetesVersion)
     {
-        string text = $"ConsulPets {ModuleVersion}, Kubernetes {kubernetesVersion}, {target.Workload.Image}";
+        string text = $"ConsulPets {ModuleVersion}, Kubernetes {kubernetesVersion}, {target.Workload.Image}".TrimEnd(
+            ' ',
+            ','
+        );
         facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
         if (Installation.Release is { } release)
         {
@@ -101,17 +134,14 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
             text =
                 $"Helm release {target.Workload.Release}: chart {release.Chart}, "
                 + $"revision {release.Number} is {release.Status}, age={age}";
-            facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
+            string? reason = release.Status == "deployed" ? null : $": {ReleaseReader.GetReason(release)}";
+            facts.Add(new Fact(PageSection.Versions, null, text + reason, FactPriority.High));
         }
     }
 
     private void AddFindings()
     {
-        if (!target.IsPetSet)
-        {
-            reads.AddUnread("Checks", $"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
-        }
-        else if (Checks.Count > 0)
+        if (Checks.Count > 0)
         {
             facts.AddRange(FindingFacts.Describe("Test-ConsulPetSet", Checks));
         }

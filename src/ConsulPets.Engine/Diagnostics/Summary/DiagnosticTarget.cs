@@ -8,6 +8,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <param name="Workload">Unless it is a pet set, only its name, its labels, and its selector have a meaning.</param>
 internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, ObservedWorkload Workload, bool IsPetSet)
 {
+    /// <summary>Whether the servers do not exist. <see cref="Json"/> is then from Helm's manifest.</summary>
+    public bool IsOnlyRelease { get; init; }
+
     /// <param name="pod">A Pod of the servers, or their template.</param>
     public InstalledPod ReadServer(JsonElement pod, DateTimeOffset now) =>
         IsPetSet || NamesConsul(pod)

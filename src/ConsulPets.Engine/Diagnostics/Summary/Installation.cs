@@ -25,6 +25,11 @@ internal sealed record Installation(WorkloadId Servers)
 
     public HelmRevision? Release { get; init; }
 
+    public IReadOnlyList<ReleaseObject> ReleaseObjects { get; init; } = [];
+
+    /// <summary>The claims of the namespace that no Pod mounts.</summary>
+    public IReadOnlyList<JsonElement> UnusedClaims { get; init; } = [];
+
     public IEnumerable<InstalledPod> Pods => Workloads.SelectMany(static workload => workload.Pods);
 }
 

@@ -27,7 +27,8 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         var servicesRead = reads.ListAsync(KubernetesResource.Services, namespaceName);
         var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, namespaceName);
         var eventsRead = reads.ListAsync(KubernetesResource.Events, namespaceName, fields: "type=Warning");
-        Task<HelmRevision?> releaseRead = ReadReleaseAsync();
+        Task<(HelmRevision? Newest, ReleaseObject[] Objects)> releaseRead = ReadReleaseAsync();
+        var claimsRead = reads.ListAsync(KubernetesResource.Claims, namespaceName);
         Task<JsonElement[]> configMapsRead = ReadConfigMapsAsync();
         InstalledWorkload[] workloads = await ReadWorkloadsAsync();
 
@@ -39,6 +40,10 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
                 .Pods.Where(pod => pod.State.Namespace == namespaceName)
                 .Select(static pod => pod.Json.Labels()),
         ];
+        IEnumerable<JsonElement> warnings = (await eventsRead).Where(item => IsAbout(item, installation));
+        IEnumerable<JsonElement> rejections = workloads.Any(IsInjector)
+            ? await ReadRejectionsAsync(await eventsRead)
+            : [];
         return installation with
         {
             Services = [.. (await servicesRead).Where(service => IsOwnService(service, podLabels))],
@@ -46,9 +51,11 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             [
                 .. (await policiesRead).Where(policy => podLabels.Any(NetworkFacts.GetPodSelector(policy).Matches)),
             ],
-            Warnings = [.. (await eventsRead).Where(item => IsAbout(item, installation))],
+            Warnings = [.. warnings.UnionBy(rejections, static item => item.Uid())],
             ServerConfigMaps = await configMapsRead,
-            Release = await releaseRead,
+            Release = (await releaseRead).Newest,
+            ReleaseObjects = (await releaseRead).Objects,
+            UnusedClaims = await FindUnusedClaimsAsync(await claimsRead, installation),
             UnsyncedResources = workloads.Any(IsInjector) ? await ReadUnsyncedResourcesAsync() : [],
         };
     }
@@ -59,6 +66,24 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             .Append(workload.Json)
             .Any(static item => ComponentDetector.GetRole(item) == ObservedComponent.Injector);
 
+    // A Pod that the injector rejects, or that is rejected for what the injector has added, leaves only an Event.
+    private async Task<IEnumerable<JsonElement>> ReadRejectionsAsync(IReadOnlyList<JsonElement> localEvents)
+    {
+        IReadOnlyList<JsonElement> events = localEvents;
+        await reads.TryAsync("Rejected Pods in other namespaces", async token =>
+            events = await reads.Cluster.Api.ListAsync(
+                KubernetesResource.Events,
+                null,
+                null,
+                "reason=FailedCreate",
+                token
+            )
+        );
+        return events.Where(static item =>
+            item.Text("reason") == "FailedCreate" && item.Text("message").Contains("consul", StringComparison.Ordinal)
+        );
+    }
+
     private async Task<MeshResource[]> ReadUnsyncedResourcesAsync()
     {
         IReadOnlyList<MeshResource> resources = [];
@@ -66,6 +91,38 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             resources = await MeshResourceReader.ListAsync(reads.Cluster.Api, ResourceKind.All, token)
         );
         return [.. resources.Where(static resource => resource.IsSynced is not true)];
+    }
+
+    // The other Pods of the namespace are read only if Consul's own do not explain each claim.
+    private async Task<JsonElement[]> FindUnusedClaimsAsync(IEnumerable<JsonElement> claims, Installation installation)
+    {
+        Dictionary<string, JsonElement> unusedClaims = claims.ToDictionary(static claim => claim.Name());
+        installation
+            .Pods.Where(pod => pod.State.Namespace == namespaceName)
+            .ToList()
+            .ForEach(pod => MarkAsUsed(pod.Json));
+        bool isRead =
+            unusedClaims.Count == 0
+            || await reads.TryAsync("Unused claims", token =>
+                reads.Cluster.Api.ForEachAsync(
+                    KubernetesResource.Pods,
+                    namespaceName,
+                    null,
+                    null,
+                    onlyMetadata: false,
+                    MarkAsUsed,
+                    token
+                )
+            );
+        return isRead ? [.. unusedClaims.Values] : [];
+
+        void MarkAsUsed(JsonElement pod)
+        {
+            foreach (JsonElement volume in pod.Items("spec", "volumes"))
+            {
+                unusedClaims.Remove(volume.Text("persistentVolumeClaim", "claimName"));
+            }
+        }
     }
 
     private bool IsOwnService(JsonElement service, Dictionary<string, string>[] podLabels) =>
@@ -190,22 +247,33 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             );
     }
 
-    private async Task<HelmRevision?> ReadReleaseAsync()
+    private async Task<(HelmRevision? Newest, ReleaseObject[] Objects)> ReadReleaseAsync()
     {
-        if (target.Workload.Release is null)
+        if (target.Workload.Release is not { } name)
         {
-            return null;
+            return (null, []);
         }
 
-        IReadOnlyList<HelmRevision> revisions = [];
-        await reads.TryAsync("Helm values", async token =>
+        HelmRevision? newest = null;
+        HelmRevision? earlier = null;
+        await reads.TryAsync("Helm's state, objects, and values", async token =>
         {
-            revisions = await HelmRevision.ListAsync(reads.Cluster, target.Workload, "status!=superseded", token);
-            if (revisions.Count == 0)
-            {
-                throw new IOException("The release has no Secret that this account can list.");
-            }
+            var index = await ReleaseIndex.ListAsync(reads.Cluster.Api, namespaceName, name, token);
+            ReleaseRevision[] revisions = [.. index[name]];
+            newest = await FindAsync(revisions.FirstOrDefault(), token)
+                ?? throw new IOException("The release has no Secret.");
+
+            // An upgrade starts from the deployed revision, or else from the last one.
+            ReleaseRevision? start = Array.Find(revisions, static item => item.IsDeployed)
+                ?? revisions.ElementAtOrDefault(1);
+            earlier = start == revisions[0] ? null : await FindAsync(start, token);
         });
-        return revisions is [.., var newest] ? newest : null;
+        var reader = new ReleaseObjectReader(reads.Cluster, namespaceName);
+        return (newest, newest is null ? [] : await reader.ReadAsync(newest, earlier, reads.StopToken));
+
+        async Task<HelmRevision?> FindAsync(ReleaseRevision? revision, CancellationToken token) =>
+            revision is null
+                ? null
+                : await HelmRevision.FindAsync(reads.Cluster.Api, namespaceName, revision.Secret, token);
     }
 }

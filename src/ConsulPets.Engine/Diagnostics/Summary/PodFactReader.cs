@@ -19,7 +19,8 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
             : [.. ReadState(), .. pod.Containers.SelectMany(ReadContainer), .. ReadDetails(), .. ReadOptions()];
         return new PodFacts(CreateLabel(), [.. values.Where(static value => value.Text.Length > 0)])
         {
-            IsFaulty = !hasSucceeded && (!pod.State.IsReady || pod.State.Problem is not null),
+            IsFaulty =
+                !hasSucceeded && (!pod.State.IsReady || pod.State.Problem is not null || pod.State.Crash is not null),
         };
     }
 
@@ -103,6 +104,18 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         let origin = source.Value.TextOrNull("secretName") ?? source.Value.TextOrNull("path")
         select $"{volume.Text("name")}({source.Name}{(origin is null ? null : $" {origin}")})";
 
+    // The kubelet mounts a ConfigMap or a Secret read-only, whatever the container asks for.
+    private IEnumerable<string> ReadMounts(JsonElement container) =>
+        from mount in container.Items("volumeMounts")
+        join volume in spec.Items("volumes") on mount.Text("name") equals volume.Text("name")
+        where !mount.Text("mountPath").StartsWith("/var/run/secrets/kubernetes.io", StringComparison.Ordinal)
+        let source = volume
+            .EnumerateObject()
+            .Select(static field => field.Name)
+            .FirstOrDefault(static name => name != "name")
+        let isReadOnly = mount.Is("readOnly") || source is "configMap" or "secret" or "projected" or "downwardAPI"
+        select $"{mount.Text("mountPath")}={mount.Text("name")}({source}{(isReadOnly ? ",read-only" : null)})";
+
     private IEnumerable<PodFact> ReadContainer(JsonElement container)
     {
         string name = container.Text("name");
@@ -123,6 +136,11 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
             $"{name} ports",
             string.Join(' ', container.Items("ports").Select(FormatPort).Distinct())
         );
+
+        if (pod.State.Container == name && (pod.State.Crash is not null || pod.State.Problem is not null))
+        {
+            yield return new PodFact($"{name} mounts", string.Join(' ', ReadMounts(container)));
+        }
 
         foreach (string probe in Probes)
         {

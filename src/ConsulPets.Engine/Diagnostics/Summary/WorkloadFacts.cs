@@ -58,6 +58,14 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
         return new Fact(PageSection.Resources, null, text, FactPriority.High);
     }
 
+    public Fact DescribeUnusedClaim(JsonElement claim)
+    {
+        string size = claim.Text("spec", "resources", "requests", "storage");
+        string age = Fact.FormatAge(now - (claim.Created() ?? now));
+        string text = $"No Pod uses the claim {claim.Name()}: {claim.Text("status", "phase")} {size} age={age}";
+        return new Fact(PageSection.Objects, null, text, FactPriority.High);
+    }
+
     private PodFacts ReadTemplate(InstalledWorkload workload)
     {
         JsonElement json = workload.Json.Template();

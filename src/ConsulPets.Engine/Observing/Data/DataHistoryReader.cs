@@ -32,16 +32,12 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             cancellationToken
         );
         Task<ObservedClaim[]?> formerClaims = cluster.ReadOptionalAsync(ReadFormerClaimsAsync, cancellationToken);
-        Task<bool> lacksEarlierPods = cluster.ReadOptionalAsync(LacksEarlierPodsAsync, cancellationToken);
-        Task<DateTimeOffset[]?> quotaChanges = cluster.ReadOptionalAsync(ReadQuotaChangesAsync, cancellationToken);
-        await Task.WhenAll(origins, backups, formerClaims, lacksEarlierPods, quotaChanges);
+        await Task.WhenAll(origins, backups, formerClaims);
         var history = new DataHistory
         {
             Origins = await origins,
             Backups = await backups ?? [],
             FormerClaims = await formerClaims ?? [],
-            LacksEarlierPods = await lacksEarlierPods,
-            QuotaChanges = await quotaChanges ?? [],
         };
         if (history.Start is null && DataLoss.HasOnlyLaterClaims(set))
         {
@@ -51,7 +47,19 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             };
         }
 
-        return history;
+        if (DataLoss.FindLateStart(set) is not { } start || DataLoss.Find(set, history) is null)
+        {
+            return history;
+        }
+
+        return history with
+        {
+            LacksEarlierPods = await cluster.ReadOptionalAsync(
+                token => LacksEarlierPodsAsync(start, token),
+                cancellationToken
+            ),
+            QuotaChanges = await cluster.ReadOptionalAsync(ReadQuotaChangesAsync, cancellationToken) ?? [],
+        };
     }
 
     /// <summary>Returns the loss only if a server still has the earlier data. That needs fewer requests.</summary>
@@ -119,9 +127,9 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         ];
     }
 
-    private async Task<bool> LacksEarlierPodsAsync(CancellationToken cancellationToken)
+    private async Task<bool> LacksEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
     {
-        if (DataLoss.FindLateStart(set) is not { } start || set.Pods is not [var pod, ..])
+        if (set.Pods is not [var pod, ..])
         {
             return false;
         }
@@ -140,11 +148,6 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
 
     private async Task<DateTimeOffset[]> ReadQuotaChangesAsync(CancellationToken cancellationToken)
     {
-        if (!DataLoss.NeedsReasonForDelay(set))
-        {
-            return [];
-        }
-
         IReadOnlyList<JsonElement> quotas = await cluster.Api.ListAsync(
             KubernetesResource.Quotas,
             workload.Namespace,

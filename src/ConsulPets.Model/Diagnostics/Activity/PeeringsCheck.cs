@@ -57,7 +57,11 @@ internal static class PeeringsCheck
         [
             .. inactivePeerings.Concat(activePeerings).Select(static peering => $"'{peering.Name}' is {peering.State}"),
         ];
-        return CheckVerdict.Passed($"{Phrases.List(states)}.") with { IsNotable = inactivePeerings.Length > 0 };
+        string? reason =
+            inactivePeerings.Length > 0
+                ? " That is normal while a peering is being deleted, or waits for its peer to connect."
+                : null;
+        return CheckVerdict.Passed($"{Phrases.List(states)}.{reason}") with { IsNotable = reason is not null };
     }
 
     private static string DescribeReason(CheckSubject subject, ObservedPeering peering)

@@ -21,6 +21,7 @@ internal static class ConsulCauses
         bool isJoinProblem = loss == LeaderLoss.NotJoined;
         return new Cause(kind, "Leader", diagnosis.Detail, [])
         {
+            Remedy = loss == LeaderLoss.TwoClusters ? LeaderDiagnosis.TwoClustersRemedy : string.Empty,
             Fix = diagnosis.Fix,
             Occurrence = isJoinProblem ? null : clues.Now,
             IsVague = isJoinProblem,
@@ -117,9 +118,11 @@ internal static class ConsulCauses
         bool requiresCertificate = clues.Evidence.Certificates.Any(certificate =>
             certificate.Owner == firstPod.Name && certificate.AsksForClient
         );
+        bool probeLacksCertificate = !firstPod.Ready && clues.Evidence.Start is { } start && HasPlainHttpsProbe(start);
+        string? probeNote = probeLacksCertificate ? ", which the readiness probe lacks" : null;
         return requiresCertificate
             ? CreateCause(
-                "requires a client certificate",
+                $"requires a client certificate{probeNote}",
                 "Limit 'verify_incoming' to RPC, or give the probes and your session a client certificate."
             )
             : null;
@@ -139,6 +142,13 @@ internal static class ConsulCauses
                 CanFollowChange = true,
             };
     }
+
+    private static bool HasPlainHttpsProbe(ObservedStart start) =>
+        start.Probes.Any(static probe =>
+            probe.Kind == "readiness"
+            && probe.Text.Contains("https://", StringComparison.Ordinal)
+            && !probe.Text.Contains("--cert", StringComparison.Ordinal)
+        );
 
     public static Cause? FindIsolatedServers(Clues clues)
     {

@@ -119,10 +119,10 @@ internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTi
     public static string Normalize(string text) =>
         string.Concat(text.Where(static character => !char.IsAsciiHexDigit(character)));
 
-    /// <summary>Returns the text without the stack trace that follows a panic.</summary>
+    /// <summary>Returns the text without the stack trace that follows a panic, or an error of consul-k8s.</summary>
     public static string RemoveStack(string text) => StackPattern().Replace(text, string.Empty);
 
-    [GeneratedRegex(@" goroutine \d+ .*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@" (goroutine \d+ |\S+/\S+ \S+\.go:\d+( |$)).*", RegexOptions.CultureInvariant)]
     private static partial Regex StackPattern();
 
     [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]

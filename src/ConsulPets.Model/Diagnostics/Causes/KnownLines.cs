@@ -75,6 +75,16 @@ internal static class KnownLines
             )
         ),
         new(
+            CauseKind.VolumeNotWritable,
+            "Pods",
+            @"chown: /consul/\S+: Read-only file system",
+            "1.19",
+            "cannot start, because the entry point of the image changes the owner of a read-only mount",
+            CreateManualRemedy(
+                "Mount that volume in another folder, or set the variable CONSUL_DISABLE_PERM_MGMT to 'true'."
+            )
+        ),
+        new(
             CauseKind.EntryPointNeedsRoot,
             "Pods",
             @"(chown: /consul/\w+|su-exec: setgroups\S*): Operation not permitted",

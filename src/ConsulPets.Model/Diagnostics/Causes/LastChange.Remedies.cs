@@ -53,8 +53,7 @@ internal sealed partial class LastChange
         // The rest of an unfinished update would wait too.
         return restartCause with
         {
-            Remedy =
-                $"{remedy} An update needs a leader for that, so follow 'A set without a leader' in docs/updates.md.",
+            Remedy = $"{remedy} {DescribeManualRollout(pods)}",
             Fix = null,
             NeedsRevertAtSource = true,
         };
@@ -63,6 +62,28 @@ internal sealed partial class LastChange
     // Without a leader, an update replaces only Pods that cannot start.
     private bool WouldWaitForLeader(ObservedPod[] pods) =>
         !clues.HasLeader && clues.Set.ConsulRefusal is null && !pods.Any(IsFailing);
+
+    // If no server responds, an update can check nothing, even if the servers have a leader.
+    private string DescribeManualRollout(ObservedPod[] pods)
+    {
+        if (clues.Set.Consul is not null)
+        {
+            return "An update needs a leader, so follow 'A set without a leader' in docs/updates.md.";
+        }
+
+        if (!CanDeletePods(pods))
+        {
+            return "An update cannot ask the servers, so follow 'Rolling out a change yourself' in docs/updates.md.";
+        }
+
+        string deletion = new Suggestion.DeletePods(Clues.GetNames(pods)).ToCommandText(clues.Workload);
+        string? pause = clues.Workload.Partition > 0 ? "set the rollout's partition to 0, and " : null;
+        return $"An update cannot ask the servers, so {pause}run: {deletion}";
+    }
+
+    // Several servers that do not respond can still have a quorum to lose.
+    private bool CanDeletePods(ObservedPod[] pods) =>
+        clues.Set.Consul is null && clues.Workload.Replicas == 1 && Remedies.CanReturn(clues, pods);
 
     private Cause SuggestRevert(Cause explainedCause, ObservedChange[] suspects)
     {
@@ -160,9 +181,8 @@ internal sealed partial class LastChange
     private (string Remedy, Suggestion? Step)? FindRemedyAtSource(ObservedChange[] suspects, bool isInFiles)
     {
         string updateCommand = new Suggestion.Update(UnhealthyFirst: true).ToCommandText(clues.Workload);
-        string secondStep = WouldWaitForLeader(affectedPods)
-            ? "Then follow 'A set without a leader' in docs/updates.md."
-            : $"Then run {updateCommand}.";
+        bool needsManualRollout = WouldWaitForLeader(affectedPods);
+        string secondStep = needsManualRollout ? DescribeManualRollout(affectedPods) : $"Then run {updateCommand}.";
         if (IsFromGit(suspects))
         {
             return ($"{BeginRevert("Revert")} the commit. {secondStep}", null);
@@ -170,7 +190,8 @@ internal sealed partial class LastChange
 
         if (suspects.Any(static change => change.IsByHelm))
         {
-            string? partitionAdvice = clues.Workload.IsFromChart ? " and server.updatePartition=99" : null;
+            int partition = needsManualRollout && CanDeletePods(affectedPods) ? 0 : 99;
+            string? partitionAdvice = clues.Workload.IsFromChart ? $" and server.updatePartition={partition}" : null;
             int? previousRevision = (int?)
                 suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
             string? source = previousRevision is null ? " from Helm's history" : null;

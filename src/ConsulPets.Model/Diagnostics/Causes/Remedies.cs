@@ -209,11 +209,7 @@ internal static class Remedies
     public static Suggestion? SuggestNewPods(Clues clues, ObservedPod[] pods)
     {
         bool isOutdated = pods.Any(UpdateChecks.FindOutdatedPods(clues.Set).Contains);
-        bool isOnVolumes =
-            clues.Evidence.Start is { TemporaryData: null }
-            && !clues.Set.Claims.Any(static claim => claim.Deleting || claim.IsOwnedByPod);
-        bool keepsData =
-            (isOnVolumes && pods.All(static pod => pod.KeepsData)) || BootstrapRules.HasNothingToLose(clues.Set);
+        bool keepsData = AreOnVolumes(clues, pods) || BootstrapRules.HasNothingToLose(clues.Set);
 
         // Another image needs the checks of an update.
         bool getsTemplate =
@@ -240,4 +236,13 @@ internal static class Remedies
 
     private static bool CanReset(Clues clues, ObservedPod pod) =>
         SuggestionRules.FindRefusal(new Suggestion.Reset([pod.Name]), clues.Set) is null;
+
+    /// <summary>Returns whether deleted Pods would return with their data and their image.</summary>
+    public static bool CanReturn(Clues clues, ObservedPod[] pods) =>
+        AreOnVolumes(clues, pods) && pods.All(pod => pod.Image == clues.Workload.Image);
+
+    private static bool AreOnVolumes(Clues clues, ObservedPod[] pods) =>
+        clues.Evidence.Start is { TemporaryData: null }
+        && !clues.Set.Claims.Any(static claim => claim.Deleting || claim.IsOwnedByPod)
+        && pods.All(static pod => pod.KeepsData);
 }

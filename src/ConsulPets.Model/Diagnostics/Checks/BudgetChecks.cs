@@ -90,7 +90,10 @@ internal static class BudgetChecks
         int? allowedEvictions = CountAllowedEvictions(budget, size);
         if (size < 3)
         {
-            string effect = allowedEvictions is <= 0 ? " It allows no eviction, so a drain waits." : string.Empty;
+            const string Protection =
+                " It allows no eviction, which is right for fewer than three servers, because each eviction would stop "
+                + "Consul. For a drain, you must delete the Pod yourself.";
+            string effect = allowedEvictions is <= 0 ? Protection : string.Empty;
             return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.{effect}");
         }
 
@@ -116,6 +119,11 @@ internal static class BudgetChecks
                 $"The disruption budget '{budget.Name}' allows {allowedEvictions} evictions at a time, "
                     + $"but Consul tolerates the loss of only {tolerance}.",
                 fix,
+                budget.Name
+            ),
+            _ when subject.Surroundings.ProbeAccess == ProbeAccess.Denied => CheckVerdict.Warning(
+                $"Before each drain, wait until all servers vote. {MissingToken}",
+                null,
                 budget.Name
             ),
             _ => CheckVerdict.Passed(
@@ -152,7 +160,6 @@ internal static class BudgetChecks
 
         return subject.Surroundings.ProbeAccess switch
         {
-            ProbeAccess.Denied => $"Before each drain, wait until all servers vote. {MissingToken}",
             ProbeAccess.Unknown =>
                 "Whether a drain can lose quorum is unknown, because this account cannot check that the "
                     + "readiness probe has the token it needs.",

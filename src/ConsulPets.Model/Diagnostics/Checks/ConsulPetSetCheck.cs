@@ -53,8 +53,8 @@ public sealed record ConsulPetSetCheck : ClusterObject
         const string Omitted = "The detail is omitted, because it can quote a log. To see it, run";
         return (Name, Result) switch
         {
-            (not "Components", CheckResult.Passed or CheckResult.Skipped) => Detail,
-            ("Components" or "Pods", _) => $"{Omitted} Test-ConsulPetSet.",
+            (not ("Components" or "Release"), CheckResult.Passed or CheckResult.Skipped) => Detail,
+            ("Components" or "Pods" or "Release", _) => $"{Omitted} Test-ConsulPetSet.",
             ("Servers" or "Pod" or "Registration", _) => $"{Omitted} Test-ConsulService.",
             _ => Detail,
         };

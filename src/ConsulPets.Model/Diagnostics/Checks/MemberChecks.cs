@@ -131,7 +131,8 @@ internal static class MemberChecks
             return null;
         }
 
-        return $" Failed: {Phrases.Count(count, "client agent")}. To list the failed agents that have no Pod, run: "
+        return $" Failed: {Phrases.Count(count, "client agent")}. That does not harm the servers, and DNS omits the "
+            + "services of a failed agent. To list the failed agents that have no Pod, run: "
             + subject.Workload.Scope.FormatCommand($"Find-StalePet {subject.Name} -Kind Client");
     }
 

@@ -205,7 +205,7 @@ internal static class NodeChecks
         return string.Create(
             CultureInfo.InvariantCulture,
             $" The zone {largestZone.Key} has {serversInZone} of {zones.Length} servers, "
-                + $"so Consul does not survive its loss."
+                + $"which matters only if Consul must survive the loss of a whole zone."
         );
     }
 

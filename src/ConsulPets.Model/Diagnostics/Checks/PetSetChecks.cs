@@ -27,6 +27,9 @@ internal static class PetSetChecks
         new("Wan", WanChecks.CheckWan, ApplicationsFail + 2),
         new("Update", UpdateChecks.CheckUpdate, QuorumAtRisk + 10, IsSymptom: true),
         new("Versions", UpdateChecks.CheckVersions, QuorumAtRisk + 11, IsSymptom: true),
+        new(ReleaseCheck.Name, ReleaseCheck.Run, DataAtRisk + 2, GetRequiredData: static surroundings =>
+            surroundings.Release
+        ),
         new("Source", UpdateChecks.CheckSource),
         new("MinQuorum", SizeChecks.CheckMinQuorum),
         new("BootstrapExpect", SizeChecks.CheckBootstrapExpect),

@@ -59,6 +59,9 @@ internal sealed record PetSetSurroundings
     /// <summary>Only read if another tool applies the set.</summary>
     public Result<SourceDifferences> Source { get; init; } = new(ObservedFailure.NotApplicable);
 
+    /// <summary>Null unless Helm has installed the set.</summary>
+    public ObservedRelease? Release { get; init; }
+
     /// <summary>The controller that applies the set from Git.</summary>
     public Result<GitOpsController> Controller { get; init; } = new(ObservedFailure.NotApplicable);
 

@@ -4,8 +4,6 @@ namespace ConsulPets.Diagnostics;
 
 internal static class PodChecks
 {
-    private const int ToleratedRestartsPerDay = 3;
-
     public static CheckVerdict CheckPods(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
@@ -62,30 +60,29 @@ internal static class PodChecks
             );
         }
 
-        ObservedPod? restartingPod = pods.FirstOrDefault(pod => RestartsTooOften(pod, subject.Observation.ObservedAt));
-        if (restartingPod is not null)
+        foreach (ObservedPod pod in pods)
         {
-            return CheckVerdict.Warning(
-                $"{restartingPod.Name} restarted {CountUnplannedRestarts(restartingPod)} times.",
-                SuggestLogs(workload, restartingPod),
-                restartingPod.Name
-            );
+            if (FindCrash(pod, subject.Observation.ObservedAt) is { IsRepeated: true } crash)
+            {
+                return CheckVerdict.Warning(
+                    $"{pod.Name} is ready now, but its container '{crash.Container}' {crash.Describe()}.",
+                    SuggestLogs(workload, pod, crash.Container),
+                    pod.Name
+                );
+            }
         }
 
         return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
     }
 
-    private static bool RestartsTooOften(ObservedPod pod, DateTimeOffset now)
-    {
-        double ageInDays = Math.Max(1, (now - pod.Created).TotalDays);
-        return CountUnplannedRestarts(pod) > ToleratedRestartsPerDay * ageInDays;
-    }
-
     // Like a new Pod, a restart in place starts the count again.
-    private static int CountUnplannedRestarts(ObservedPod pod)
+    private static ContainerCrash? FindCrash(ObservedPod pod, DateTimeOffset now)
     {
-        int expectedRestarts = pod.LastInPlaceRestart is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
-        return pod.Restarts - expectedRestarts;
+        int plannedRestarts = pod.LastInPlaceRestart is { } restart ? restart.Restarts + 1 : 0;
+        return ContainerCrash.Find(pod.Containers.Select(WithoutPlannedRestarts), now);
+
+        ObservedContainer WithoutPlannedRestarts(ObservedContainer container) =>
+            container.Name == pod.Container ? container with { Restarts = pod.Restarts - plannedRestarts } : container;
     }
 
     public static CheckVerdict CheckImage(PetSetObservation set)

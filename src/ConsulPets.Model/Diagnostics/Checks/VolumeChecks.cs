@@ -131,13 +131,13 @@ internal static class VolumeChecks
 
         string volumeCount = Phrases.Count(claims.Length, "volume");
         string serverCount = Phrases.Count(observation.Workload.Replicas, "server");
-        CheckVerdict verdict = CheckVerdict.Passed($"{volumeCount} for {serverCount}. {dataAgeNote}".TrimEnd());
+        string detail = $"{volumeCount} for {serverCount}.";
+        CheckVerdict verdict = dataAgeNote is null
+            ? CheckVerdict.Passed(detail)
+            : CheckVerdict.Skipped($"{detail} {dataAgeNote}");
         bool hasUnjudgedClaims =
             observation.Claims.Count > claims.Length && subject.CheckConsulIsReadable() is not null;
-        return verdict.NameUnread("whether the other volumes are still needed", hasUnjudgedClaims) with
-        {
-            IsNotable = dataAgeNote is not null,
-        };
+        return verdict.NameUnread("whether the other volumes are still needed", hasUnjudgedClaims);
     }
 
     private static CheckVerdict ReportMissingClaims(CheckSubject subject)

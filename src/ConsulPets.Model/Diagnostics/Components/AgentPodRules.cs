@@ -11,7 +11,10 @@ internal sealed class AgentPodRules(PetSetObservation set)
         set.Consul is { FilteredByAcls: false, Members: [_, ..] members }
         && !members.Any(static member => member.IsEnterprise);
 
-    /// <summary>Returns the state of a Pod in which only the agent counts, and not an application beside it.</summary>
+    /// <summary>
+    /// Returns the state of a Pod as a part of Consul. In a Pod that exists for its agent, each container counts,
+    /// because each can take the Pod out of its Service. In any other Pod, only the agent counts.
+    /// </summary>
     public PodState Evaluate(PodState pod, AgentContainer agent)
     {
         pod = pod with
@@ -19,23 +22,23 @@ internal sealed class AgentPodRules(PetSetObservation set)
             HasApplication = agent.SharedPod is not null,
             Purpose = agent.SharedPod?.GetPurpose(pod.Owner) ?? AgentPodPurpose.Agent,
         };
-        if (agent.IsRunning || pod.HasApplication)
-        {
-            pod = pod with { Kill = agent.Kill, HasRestarted = false };
-        }
-
-        if (agent.IsRunning)
-        {
-            // Another container does not concern the agent, but a readiness gate or a lost node does.
-            bool ignoresPod = pod.HasUnreadyContainer || pod.Purpose != AgentPodPurpose.Agent;
-            bool isReady = agent.IsReady && (pod.IsReady || ignoresPod);
-            pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = isReady };
-            return IsLost(pod, agent) ? MarkAsLost(pod) : pod;
-        }
-
-        if (!pod.HasApplication)
+        bool isLost = agent.IsRunning && IsLost(pod, agent);
+        if (pod.Purpose == AgentPodPurpose.Agent && !isLost)
         {
             return pod;
+        }
+
+        pod = pod with
+        {
+            Kill = agent.Kill,
+            Crash = agent.Crash,
+            HasRestarted = agent.IsRunning && agent.Crash is not null && !isLost,
+        };
+        if (agent.IsRunning)
+        {
+            bool isReady = agent.IsReady && (pod.IsReady || pod.Purpose != AgentPodPurpose.Agent);
+            pod = pod with { Container = agent.Name, Problem = agent.Problem, IsReady = isReady };
+            return isLost ? MarkAsLost(pod) : pod;
         }
 
         if (agent.Problem is null)
@@ -91,6 +94,8 @@ internal sealed record AgentContainer(string Name, IReadOnlyList<string> Address
     public string? Problem { get; init; }
 
     public MemoryKill? Kill { get; init; }
+
+    public ContainerCrash? Crash { get; init; }
 
     /// <summary>Null if its Pod has no other container, or is a part of the Helm release.</summary>
     public AgentPodSpec? SharedPod { get; init; }

@@ -20,12 +20,15 @@ internal enum AgentPodPurpose
 /// <param name="HasApplication">Whether another container serves requests, or calls the agent.</param>
 internal sealed record AgentPodSpec(bool IsMain, bool OffersApi, bool OffersHostPort, bool HasApplication)
 {
-    /// <summary>Whether a Service, or the network of its node, gives other Pods an address for the agent.</summary>
+    /// <summary>Whether a port of a Service leads clients to the agent.</summary>
+    public bool HasService { get; init; }
+
+    /// <summary>Whether a Service without ports, or the network of its node, gives the agent an address.</summary>
     public bool HasAddress { get; init; }
 
     public AgentPodPurpose GetPurpose(WorkloadId owner)
     {
-        if (owner.Kind == "DaemonSet" || OffersHostPort)
+        if (owner.Kind == "DaemonSet" || OffersHostPort || HasService)
         {
             return AgentPodPurpose.Agent;
         }

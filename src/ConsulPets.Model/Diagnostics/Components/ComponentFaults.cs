@@ -9,6 +9,9 @@ internal enum ComponentHealth
     /// <summary>Some Pods work, and another one has a lasting fault.</summary>
     Degraded,
 
+    /// <summary>A container has exited, and it is too early to say whether that repeats.</summary>
+    Restarted,
+
     /// <summary>No Pod works, which a rollout or a drain can still explain.</summary>
     Starting,
 
@@ -109,7 +112,8 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
 
         // While other Pods have a token, a later Job cannot explain an old fault.
         bool isOlderThanJob = job.Pods.All(attempt => attempt.Created - pod.Since > PodHealth.GracePeriod);
-        bool hasOwnCause = pod.Kill is not null || !pod.HasStarted || (isOlderThanJob && IsRoleWorking(component));
+        bool hasOwnCause =
+            pod.IsWorking || pod.Kill is not null || !pod.HasStarted || (isOlderThanJob && IsRoleWorking(component));
         bool isOverdue = job.Pods.Any(attempt => now - attempt.Created >= PodHealth.GracePeriod);
 
         // A Pod that has worked after the last attempt does not need the Job.
@@ -134,15 +138,20 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
 
         if (component.Replicas == 0)
         {
-            return ComponentHealth.ScaledToZero;
+            return component.IsStoppedByAccident ? ComponentHealth.Degraded : ComponentHealth.ScaledToZero;
         }
 
         PodState[] pods = [.. component.LivePods];
         if (!component.LacksPods(now) && !pods.Any(pod => component.HasLastingFault(pod, now)))
         {
-            if (pods.Any(static pod => pod is { IsApplication: true, IsWorking: false }))
+            if (pods.Any(static pod => pod.IsApplication && (!pod.IsWorking || pod.HasRecentFault)))
             {
                 return ComponentHealth.ApplicationFault;
+            }
+
+            if (pods.Any(static pod => pod is { IsApplication: false, Crash: not null }))
+            {
+                return ComponentHealth.Restarted;
             }
 
             return component.WorkingCount > 0 ? ComponentHealth.Working : ComponentHealth.Starting;
@@ -186,7 +195,9 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
     {
         if (component.Replicas == 0)
         {
-            return [$"The {component.Id} is scaled to zero."];
+            return component.Id.Kind == "DaemonSet"
+                ? [$"The {component.Id} has no Pod, because no node matches its selector and its tolerations."]
+                : [$"The {component.Id} is scaled to zero."];
         }
 
         if (component.CreationFailure is { } failure)

@@ -34,11 +34,12 @@ internal static class ComponentsCheck
         CheckResult outageResult = isDeep ? CheckResult.Failed : CheckResult.Warning;
         string? injectionFault = DescribeFailedInjection(components, isDeep);
         bool isInjectionDown = injectionFault is not null && !IsInjectorStarting(components, now);
-        if (isInjectionDown && !faults.Lasting.Any(IsNeededForInjection))
+        ObservedComponent[] otherFaults = [.. faults.Lasting.Where(static item => !IsStoppedInjector(item))];
+        if (isInjectionDown && !otherFaults.Any(IsNeededForInjection))
         {
             WorkloadId injector = components.Injector!.Id;
             string? scale = components.Injector.Replicas == 0 ? $"The {injector} is scaled to zero. " : null;
-            string detail = $"{scale}{injectionFault} {NameOthers(faults.Lasting)}".TrimEnd();
+            string detail = $"{scale}{injectionFault} {NameOthers(otherFaults)}".TrimEnd();
             string[] names = GetNames([components.Injector, .. faults.Lasting]);
             return new CheckVerdict(outageResult, detail, injector.SuggestDescribe(), names);
         }
@@ -53,9 +54,15 @@ internal static class ComponentsCheck
             return faults.Describe(first, new CheckVerdict(result, otherNames, null, GetNames(faults.Lasting)));
         }
 
-        const string TooEarly = "A rollout or a drain can explain that, so check again in two minutes.";
+        if (faults.Find(ComponentHealth.Restarted) is [var restarted, ..])
+        {
+            const string MayRepeat = "That is a fault only if it repeats, so check again in five minutes.";
+            return faults.Describe(restarted, CheckVerdict.Skipped(MayRepeat)) with { Fix = null };
+        }
+
         if (faults.Find(ComponentHealth.Starting) is [var starting, ..])
         {
+            const string TooEarly = "A rollout or a drain can explain that, so check again in two minutes.";
             return faults.Describe(starting, CheckVerdict.Skipped(TooEarly)) with { Fix = null };
         }
 
@@ -78,6 +85,9 @@ internal static class ComponentsCheck
     private static bool IsNeededForInjection(ObservedComponent component) =>
         component.Role is ObservedComponent.Injector or ObservedComponent.CertificateManager;
 
+    private static bool IsStoppedInjector(ObservedComponent component) =>
+        component is { Role: ObservedComponent.Injector, Replicas: 0 };
+
     private static string[] GetNames(IEnumerable<ObservedComponent> components) =>
         [.. components.Select(static component => component.Id.Name).Distinct()];
 
@@ -91,10 +101,15 @@ internal static class ComponentsCheck
         );
         string?[] notes =
         [
-            List(ComponentHealth.ScaledToZero, "These are scaled to zero"),
-            List(ComponentHealth.Incomplete, "These Jobs have not completed, but no part waits for them"),
-            List(ComponentHealth.ApplicationFault, "For a Pod of these applications, use Test-ConsulService -Pod"),
-            incomplete.Length == 0 ? null : $"These have a Pod that is not ready yet: {Phrases.List(incomplete)}.",
+            List(ComponentHealth.ScaledToZero, "These are scaled to zero, as their manifests specify"),
+            List(ComponentHealth.Incomplete, "These Jobs have not completed, and no Pod waits for them"),
+            List(
+                ComponentHealth.ApplicationFault,
+                "A faulty Pod of these applications affects no other. For the cause, use Test-ConsulService -Pod"
+            ),
+            incomplete.Length == 0
+                ? null
+                : $"These have a Pod that is not ready yet, while another Pod works: {Phrases.List(incomplete)}.",
         ];
         ObservedFailure? failure = components.ListFailure ?? components.Injection.Failure;
         string unreadPart = components.ListFailure is null ? "the injection of a sidecar" : "some workloads";
@@ -106,7 +121,10 @@ internal static class ComponentsCheck
             .. notes,
             failure is null ? null : $"Not checked: {unreadPart}. {Phrases.EndWithPeriod(failure.Message)}",
         ];
-        CheckResult result = failure is null && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
+
+        // Helm can wait for a Job, which only the check 'Release' knows.
+        bool isComplete = failure is null && faults.Find(ComponentHealth.Incomplete).Length == 0;
+        CheckResult result = isComplete && components.Items.Count > 0 ? CheckResult.Passed : CheckResult.Skipped;
         var verdict = new CheckVerdict(result, string.Join(' ', sentences.OfType<string>()), null, [])
         {
             IsNotable = notes.Any(static note => note is not null),

@@ -9,6 +9,11 @@ internal static partial class LogExcerpt
     private const int TailLength = 170;
     private const int MaxWords = 30;
 
+    // A program that stops its parts logs an error for each of them, after the error that has ended it.
+    private const int MaxErrorsOfOneExit = 3;
+
+    private static readonly TimeSpan ExitTime = TimeSpan.FromSeconds(1);
+
     // A probe must fail several times before its Pod is no longer ready.
     private static readonly TimeSpan ProbeDelay = TimeSpan.FromMinutes(1);
 
@@ -17,7 +22,12 @@ internal static partial class LogExcerpt
     /// cause repeats more often.
     /// </summary>
     /// <param name="since">When the Pod stopped to work.</param>
-    public static Complaint[] FindComplaints(IReadOnlyList<LogLine> log, DateTimeOffset since)
+    /// <param name="endsWithExit">Whether the run has ended. Its last error then comes first.</param>
+    public static Complaint[] FindComplaints(
+        IReadOnlyList<LogLine> log,
+        DateTimeOffset since,
+        bool endsWithExit = false
+    )
     {
         // A program that rejects its arguments prints the reason before its help.
         LogLine[] linesBeforeHelp = [.. log.TakeWhile(static line => !UsagePattern().IsMatch(line.Text))];
@@ -32,6 +42,15 @@ internal static partial class LogExcerpt
             return [.. log.TakeLast(1).Select(static line => new Complaint(line, 1))];
         }
 
+        LogLine[] lastErrors =
+        [
+            .. problems.Where(line => line.Level >= ConsulLogLevel.Error && problems[^1].Time - line.Time < ExitTime),
+        ];
+        if (endsWithExit && lastErrors.Length > MaxErrorsOfOneExit)
+        {
+            return [new Complaint(lastErrors[0], 1)];
+        }
+
         LogLine[] recentProblems = [.. problems.Where(line => since - line.Time < ProbeDelay)];
         LogLine[] candidates = recentProblems.Length > 0 ? recentProblems : problems;
 
@@ -40,13 +59,16 @@ internal static partial class LogExcerpt
             .Reverse(candidates)
             .GroupBy(static line => LogLine.Normalize(line.GetMessage()))
             .Select(static step => step.Where(line => line.NormalizedText == step.First().NormalizedText).ToArray());
-        return
+        Complaint[] complaints =
         [
             .. groups
                 .Where(group => !HasStopped(group, candidates[^1].Time))
                 .OrderBy(static group => group.Length)
                 .Select(static group => new Complaint(group[0], group.Length)),
         ];
+        LogLine lastError = lastErrors.LastOrDefault() ?? candidates[^1];
+        Complaint[] first = [.. complaints.Where(complaint => endsWithExit && complaint.Line == lastError)];
+        return [.. first.Union(complaints)];
     }
 
     public static bool IsProblem(LogLine line) =>
@@ -58,7 +80,7 @@ internal static partial class LogExcerpt
     public static string Quote(string text, int maxWords = MaxWords)
     {
         string[] words = SecretPatterns
-            .Hide(text)
+            .Hide(LogLine.RemoveStack(text))
             .ReplaceLineEndings(" ")
             .Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words.Length > maxWords)

@@ -15,6 +15,9 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// <summary>Null if only its Pods were read.</summary>
     public int? Replicas { get; init; }
 
+    /// <summary>Whether it wants no Pods, although its manifest does not say so.</summary>
+    public bool IsStoppedByAccident { get; init; }
+
     /// <summary>When its specification or its status last changed. Null unless it and its Pods were read.</summary>
     public DateTimeOffset? LastChange { get; init; }
 
@@ -61,11 +64,14 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
 
         PodState[] pods =
         [
-            .. LivePods.Where(static pod => !pod.IsWorking || pod.Kill is not null).OrderBy(static pod => pod.Since),
+            .. LivePods
+                .Where(static pod => !pod.IsWorking || pod.Kill is not null || pod.Crash is not null)
+                .OrderBy(static pod => pod.Since),
         ];
         return pods.FirstOrDefault(static pod => pod.Kill is { IsCurrent: true })
             ?? pods.FirstOrDefault(pod => !pod.IsWorking && HasLastingFault(pod, now))
             ?? pods.FirstOrDefault(pod => HasLastingFault(pod, now))
+            ?? pods.FirstOrDefault(static pod => pod.Crash is not null)
             ?? pods.FirstOrDefault();
     }
 

@@ -33,7 +33,9 @@ internal sealed record PodExplanation(
         PetSetObservation set
     )
     {
-        Complaint[] complaints = LogExcerpt.FindComplaints(log, pod.Since);
+        bool hasEnded = pod.HasEnded || pod.HasRestarted;
+        bool waitsForRestart = pod is { Crash: not null, Problem: not null };
+        Complaint[] complaints = LogExcerpt.FindComplaints(log, pod.Since, endsWithExit: hasEnded || waitsForRestart);
         foreach (Complaint complaint in complaints)
         {
             if (ComplaintRules.Explain(complaint.Line, pod, set) is { } cure)

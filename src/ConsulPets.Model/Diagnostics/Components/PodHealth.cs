@@ -1,8 +1,8 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
-/// States what healthy means for a Pod of a component: it works, and has not run out of memory within the last hour.
-/// Each other state is a fault, unless the table excuses it for a while.
+/// States what healthy means for a Pod of a component: it works, its containers do not keep exiting, and none has run
+/// out of memory within the last hour. Each other state is a fault, unless the table excuses it for a while.
 /// </summary>
 internal static class PodHealth
 {
@@ -33,9 +33,9 @@ internal static class PodHealth
 
     public static bool HasLastingFault(PodState pod, bool hasWorkingPeer, DateTimeOffset now)
     {
-        if (pod.IsWorking || pod.Kill is not null)
+        if (pod.IsWorking || pod.HasRecentFault)
         {
-            return pod.Kill is not null;
+            return pod.HasRecentFault;
         }
 
         TimeSpan limit = Excuses

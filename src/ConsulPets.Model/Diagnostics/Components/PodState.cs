@@ -10,6 +10,12 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>The last time that one of its containers ran out of memory. Null if that is long ago.</summary>
     public MemoryKill? Kill { get; init; }
 
+    /// <summary>Null if no container has exited, or if its next run has shown that the exits have ended.</summary>
+    public ContainerCrash? Crash { get; init; }
+
+    /// <summary>Whether its recent past is a fault, even if it works now.</summary>
+    public bool HasRecentFault => Kill is not null || Crash is { IsRepeated: true };
+
     /// <summary>Whether the container runs again after a crash, so that its previous log has the reason.</summary>
     public bool HasRestarted { get; init; }
 
@@ -80,7 +86,10 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
             { IsLostAgent: true } => $"The agent in the Pod {Name} runs, but is not a member.",
             { IsReady: true, Kill: { } kill } => $"In the Pod {Name}, the container '{kill.Container}' {kill} within "
                 + "the last hour.",
+            { IsReady: true, Crash: { } crash } =>
+                $"The Pod {Name} is ready now, but its container '{crash.Container}' {crash.Describe()}.",
             { UnreadyReason: { } reason } => $"The Pod {Name} is not ready, because {Phrases.EndWithPeriod(reason)}",
+            { HasUnreadyContainer: true } => $"The Pod {Name} is not ready, because of its container '{Container}'.",
             _ => $"The Pod {Name} is not ready.",
         };
 }

@@ -280,12 +280,17 @@ internal static class ApplicationsCheck
                 static result => result.Outcome == EndpointOutcome.NotFound,
                 addresses =>
                     $"DNS at {addresses} answers NXDOMAIN for {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
-                    + "because ACLs hide it. To use DNS, let the anonymous token read nodes and services, "
-                    + "as docs/runbooks/connect-applications.md shows."
+                    + "because ACLs hide it. That is harmless unless applications use Consul's DNS. "
+                    + "To open it, use New-ConsulToken -For Dns."
             ),
         ];
         bool isDenied = observation.Results.Any(static result => result.Outcome == EndpointOutcome.NotFound);
         string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
+        if (notes.Length > 0)
+        {
+            notes = [.. notes, "That concerns single applications, and not the servers."];
+        }
+
         return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with
         {
             IsNotable = isDenied || notes.Length > 0,

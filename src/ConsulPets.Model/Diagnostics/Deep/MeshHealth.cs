@@ -19,7 +19,8 @@ internal static class MeshHealth
     {
         if (FindBrokenSidecars(view) is [_, ..] sidecars)
         {
-            yield return $"The sidecar is not ready in {MeshFaults.Describe(sidecars)}. Test-ConsulService shows why.";
+            yield return $"The sidecar is not ready in {MeshFaults.Describe(sidecars)}, which affects only these "
+                + "applications. Test-ConsulService shows why.";
         }
     }
 
@@ -54,16 +55,18 @@ internal static class MeshHealth
 
     private static bool HasLastingFault(MeshPod pod, bool hasWorkingPeer, DateTimeOffset now)
     {
-        if (pod.IsTerminating || pod.UnreadySince is not { } since)
+        if (pod.IsTerminating)
         {
             return false;
         }
 
         var state = new PodState(pod.Id.Namespace, pod.Id.Name, string.Empty, string.Empty)
         {
+            IsReady = pod.UnreadySince is null,
+            Crash = ContainerCrash.Find(pod.Containers, now),
             HasStarted = HasStarted(pod),
             IsOnUnreadyNode = pod.LacksNode,
-            Since = PodHealth.FindStartOfState(since, pod.Started, pod.Restarts),
+            Since = PodHealth.FindStartOfState(pod.UnreadySince ?? now, pod.Started, pod.Restarts),
         };
         return PodHealth.HasLastingFault(state, hasWorkingPeer, now);
     }
@@ -74,7 +77,7 @@ internal static class MeshHealth
         if (gateways.Length > 0)
         {
             string names = Phrases.List(MeshFaults.GetWorkloadNames(gateways));
-            return Warn($"A Pod of these API gateways is missing or not ready: {names}.", gateways);
+            return Warn($"A Pod of these API gateways is missing, is not ready, or keeps exiting: {names}.", gateways);
         }
 
         MeshPod[] sidecars = FindBrokenSidecars(view);

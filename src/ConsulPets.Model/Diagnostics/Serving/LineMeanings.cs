@@ -110,7 +110,7 @@ internal static class LineMeanings
         (string Pattern, string Cure)[] cures =
         [
             (WrongDatacenter, $"Set its 'datacenter' to '{datacenter}'."),
-            (WrongGossipKey, "Give it the gossip key of the servers, and delete an old keyring in its data folder."),
+            (WrongGossipKey, "Give it the servers' gossip key, or none if they have none, and delete its old keyring."),
             (NameConflict, "Give it a node name and an ID that no other member has."),
         ];
         return cures.FirstOrDefault(row => Matches(line.Text, row.Pattern)).Cure;

@@ -209,15 +209,27 @@ internal static class ServingCheck
             _ when !PinnedServiceRule.CanCheck(set) => null,
             _ => "The Services have no fault.",
         };
+        string[] blocks = [.. DescribeBlocks(serving)];
+        bool hasHarmfulLine = lines.Any(static line => line.Meaning.IsHarmful);
         string?[] sentences =
         [
             answers,
-            .. DescribeBlocks(serving),
+            .. blocks,
+            blocks.Length > 0 ? "All servers agree on that, so it counts as your choice." : null,
             services,
+            lines.Count > 0 && !hasHarmfulLine ? "These repeated lines show no fault of the servers:" : null,
             .. lines.Take(MaxQuotations).Select(line => line.Describe(serving.Pods)),
             lines.Count > MaxQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
-        return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
+        string detail = string.Join(' ', sentences.OfType<string>());
+
+        // Another check reports the fault that such a line follows, or the servers have just recovered from it.
+        return hasHarmfulLine
+            ? CheckVerdict.Skipped(detail)
+            : CheckVerdict.Passed(detail) with
+            {
+                IsNotable = lines.Count > 0,
+            };
     }
 
     private static CheckVerdict NameUnreadParts(CheckSubject subject, CheckVerdict verdict) =>

@@ -33,10 +33,7 @@ internal static class ColdStartCheck
     {
         if (VolumeChecks.DescribePossibleWipe(subject.Observation) is { } dataAgeNote)
         {
-            return CheckVerdict.Passed($"New Pods would start, and find each other. {dataAgeNote}") with
-            {
-                IsNotable = true,
-            };
+            return CheckVerdict.Skipped($"New Pods would start, and find each other. {dataAgeNote}");
         }
 
         bool isAllRead =

@@ -90,6 +90,9 @@ internal static partial class LogDigest
             {
                 isInEntry = IsError(text);
                 linesToContinue = text.Length < MaxContinuedLength ? MaxContinuedLines : 0;
+
+                // The control plane follows each error with a stack trace.
+                linesToContinue = text.Contains("\tERROR\t", StringComparison.Ordinal) ? -1 : linesToContinue;
                 if (isInEntry)
                 {
                     entries.Add(new Entry(log, time, text));

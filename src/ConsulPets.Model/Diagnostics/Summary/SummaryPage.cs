@@ -8,7 +8,7 @@ internal static class SummaryPage
     public const int MaxWords = 1500;
 
     // For the title, the legend, the headings, and the line in each section that counts what is left out.
-    private const int ReservedWords = 140;
+    private const int ReservedWords = 160;
 
     // A long name or address counts as several words, because it takes as long to read.
     private const int CharactersPerWord = 12;
@@ -28,7 +28,9 @@ internal static class SummaryPage
         [PageSection.Application] = "Application",
         [PageSection.Values] = "Helm values that the user has set",
         [PageSection.Settings] = "Settings in the ConfigMaps of the servers",
+        [PageSection.EffectiveSettings] = "Settings in effect for clients",
         [PageSection.Workloads] = "Workloads",
+        [PageSection.Objects] = "Objects of the release, and unused claims",
         [PageSection.Network] = "Services and NetworkPolicies",
         [PageSection.Resources] = "Custom resources that are not synced",
         [PageSection.Start] = "What Consul printed at its start",

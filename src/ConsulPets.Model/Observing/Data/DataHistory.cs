@@ -17,7 +17,7 @@ internal sealed record DataHistory
     /// <summary>Whether Events were read, and show no server before the current claims.</summary>
     public bool LacksEarlierPods { get; init; }
 
-    /// <summary>When the quotas of the namespace last changed. Only read if all claims came a day late.</summary>
+    /// <summary>When the quotas of the namespace last changed. Only read if later claims suggest a loss.</summary>
     public IReadOnlyList<DateTimeOffset> QuotaChanges { get; init; } = [];
 
     /// <summary>When the newest copy of the data began. Null if that is unknown.</summary>

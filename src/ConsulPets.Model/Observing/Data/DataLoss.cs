@@ -136,10 +136,6 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public static DateTimeOffset? FindLateStart(PetSetObservation set) =>
         HasOnlyLaterClaims(set) ? FindOldestClaimTime(set) + MaxFirstClaimDelay : null;
 
-    /// <summary>Returns whether the claims came so late that only a known delay makes them the first ones.</summary>
-    public static bool NeedsReasonForDelay(PetSetObservation set) =>
-        FindOldestClaimTime(set) - set.Workload.Created >= MaxSetupTime;
-
     /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
 
@@ -160,7 +156,8 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         bool isEditUndated = workload.ChangedAt is not { } editTime || editTime - workload.Created < SameMoment;
         bool canHaveBegunEmpty =
             workload.HasOneEdit && (isEditUndated || IsJustBeforeClaims(workload.ChangedAt!.Value));
-        return !NeedsReasonForDelay(set) || canHaveBegunEmpty || history.QuotaChanges.Any(IsJustBeforeClaims);
+        bool isDuringSetup = claimTime - workload.Created < MaxSetupTime;
+        return isDuringSetup || canHaveBegunEmpty || history.QuotaChanges.Any(IsJustBeforeClaims);
 
         bool IsJustBeforeClaims(DateTimeOffset time) => time <= claimTime && claimTime - time < MaxRetryDelay;
     }

@@ -27,6 +27,11 @@ internal enum LeaderLoss
 /// <param name="Fix">The command that helps.</param>
 internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Purpose, Suggestion Fix)
 {
+    /// <summary>No command helps, because only the user knows which data to keep.</summary>
+    public const string TwoClustersRemedy =
+        "Save the data of each server now, and keep one cluster, "
+        + "as 'Two clusters' in docs/runbooks/no-leader.md in the module folder explains.";
+
     /// <summary>An election takes seconds. After this time, waiting does not help.</summary>
     public static readonly TimeSpan MaxElectionTime = TimeSpan.FromMinutes(1);
 
@@ -59,13 +64,13 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         return set.Servers.Any(server => server.Pod == pod.Name && ReportsNoRecentLeader(server));
     }
 
-    public PlanRefusal ToRefusal(ObservedWorkload workload) =>
-        PlanRefusal.Suggest(
-            workload,
-            ErrorId.NoConsulLeader,
-            $"'{workload.Name}' has no leader. {Detail}",
-            (Purpose, Fix)
-        );
+    public PlanRefusal ToRefusal(ObservedWorkload workload)
+    {
+        string message = $"'{workload.Name}' has no leader. {Detail}";
+        return Loss == LeaderLoss.TwoClusters
+            ? new PlanRefusal(ErrorId.NoConsulLeader, message, TwoClustersRemedy)
+            : PlanRefusal.Suggest(workload, ErrorId.NoConsulLeader, message, (Purpose, Fix));
+    }
 
     /// <returns>Null if there is a leader, if the set is new, or if its servers were not asked.</returns>
     public static LeaderDiagnosis? Diagnose(PetSetObservation set)
@@ -116,16 +121,17 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
         ObservedServer newestServer
     )
     {
+        string count = survivors.ClusterCount == 2 ? "two" : Invariant($"{survivors.ClusterCount}");
         string detail =
-            $"The set consists of two clusters: {Phrases.List(survivors.ServersOfOtherCluster)} and {newestServer.Pod} "
-            + "have different data.";
+            $"The set consists of {count} clusters: {Phrases.List(survivors.ServersOfOtherCluster)} "
+            + $"and {newestServer.Pod} have different data.";
         if (set.Servers.Count(static server => server.Member?.BootstrapExpect == 1) > 1)
         {
             detail += " Because 'bootstrap_expect' is 1, each server without data starts a cluster of its own.";
         }
 
-        var showRepair = new Suggestion.Show($"Repair-ConsulQuorum {set.Workload.Name} -WhatIf");
-        return new LeaderDiagnosis(LeaderLoss.TwoClusters, detail, "show the next steps", showRepair);
+        var showServers = new Suggestion.Show($"Get-ConsulPet -PetSet {set.Workload.Name}");
+        return new LeaderDiagnosis(LeaderLoss.TwoClusters, detail, "list the servers", showServers);
     }
 
     private static LeaderDiagnosis DiagnoseElection(PetSetObservation set, Survivors survivors, bool isNewSet)

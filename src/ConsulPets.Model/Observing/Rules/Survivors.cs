@@ -94,6 +94,23 @@ internal sealed class Survivors
                 .Select(static server => server.Pod),
         ];
 
+    /// <summary>The number of groups of servers whose Raft configurations do not overlap.</summary>
+    public int ClusterCount
+    {
+        get
+        {
+            var knownVoters = new HashSet<string>();
+            int count = 0;
+            foreach (ObservedServer server in ServersWithData.Where(static server => server.Voters.Count > 0))
+            {
+                count += knownVoters.Overlaps(server.Voters) ? 0 : 1;
+                knownVoters.UnionWith(server.Voters);
+            }
+
+            return count;
+        }
+    }
+
     private bool SeesMajorityInGossip(ObservedServer server)
     {
         if (server.AliveMemberIds is not { } aliveIds)

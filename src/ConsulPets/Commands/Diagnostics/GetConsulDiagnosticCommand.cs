@@ -48,10 +48,14 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
         {
             PetSetReference? reference = Resolver.DefaultToSession(PetSet);
             string namespaceName = Resolver.ResolveNamespace(cluster, reference);
-            if (
-                await DiagnosticTarget.FindUnmanagedAsync(cluster, namespaceName, reference?.Name, StopToken) is
-                { } target
-            )
+            string? name = reference?.Name;
+            DiagnosticTarget? target = await DiagnosticTarget.FindUnmanagedAsync(
+                cluster,
+                namespaceName,
+                name,
+                StopToken
+            ) ?? await new ReleaseFinder(cluster, namespaceName).FindAsync(name, StopToken);
+            if (target is not null)
             {
                 return target;
             }

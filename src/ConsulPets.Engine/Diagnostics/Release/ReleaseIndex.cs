@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text.Json;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>Lists the revisions of Helm releases by the labels of their Secrets, and reads no content.</summary>
+internal static class ReleaseIndex
+{
+    /// <summary>Returns the revisions of each release that are not superseded, with the newest one first.</summary>
+    /// <param name="release">Null for all releases of the namespace.</param>
+    public static async Task<ILookup<string, ReleaseRevision>> ListAsync(
+        KubernetesApi api,
+        string namespaceName,
+        string? release,
+        CancellationToken cancellationToken
+    )
+    {
+        var revisions = new List<(string Release, ReleaseRevision Revision)>();
+        string selector = "owner=helm,status!=superseded";
+        await api.ForEachAsync(
+            KubernetesResource.Secrets,
+            namespaceName,
+            release is null ? selector : $"{selector},name={release}",
+            null,
+            onlyMetadata: true,
+            secret => revisions.Add((secret.Text("metadata", "labels", "name"), Parse(secret))),
+            cancellationToken
+        );
+        return revisions
+            .OrderByDescending(static item => item.Revision.Number)
+            .ToLookup(static item => item.Release, static item => item.Revision);
+    }
+
+    private static ReleaseRevision Parse(JsonElement secret)
+    {
+        string version = secret.Text("metadata", "labels", "version");
+        long number = long.TryParse(version, CultureInfo.InvariantCulture, out long parsed) ? parsed : 0;
+        return new(number, secret.Text("metadata", "labels", "status"), secret.Created() ?? default, secret.Name());
+    }
+}

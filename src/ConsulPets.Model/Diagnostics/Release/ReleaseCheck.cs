@@ -1,0 +1,155 @@
+using System.Text.RegularExpressions;
+using static System.FormattableString;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>
+/// States what healthy means for a Helm release: its newest revision is deployed, or Helm is still applying it.
+/// </summary>
+internal static partial class ReleaseCheck
+{
+    public const string Name = "Release";
+
+    // Helm does not record its timeout, whose default is five minutes for each wait.
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxUpgradeTime = TimeSpan.FromHours(1);
+
+    // A running Helm notices within seconds that its objects are ready.
+    private static readonly TimeSpan MaxReactionTime = TimeSpan.FromMinutes(1);
+
+    public static CheckVerdict Run(CheckSubject subject) =>
+        Evaluate(subject.Surroundings.Release!, subject.Observation.ObservedAt, subject.Surroundings.Deep is not null);
+
+    /// <summary>Returns whether only the objects of a revision can show that Helm has stopped applying it.</summary>
+    public static bool NeedsObjects(ReleaseRevision revision, DateTimeOffset now) =>
+        revision.IsPending && now - revision.Created >= DefaultTimeout && now - revision.Created < MaxUpgradeTime;
+
+    public static CheckVerdict Evaluate(ObservedRelease release, DateTimeOffset now, bool isDeep = false)
+    {
+        if (!release.Revision.TryGet(out ReleaseRevision? revision, out ObservedFailure? failure))
+        {
+            string reason = failure switch
+            {
+                { IsNotApplicable: true } => "Its namespace has no Secret of it.",
+                { IsDenied: true } => "Helm records that in a Secret, which your account cannot read.",
+                _ => failure.Message,
+            };
+            string unread = $"Not checked: whether the Helm release '{release.Name}' has failed. {reason}";
+            return AddJob(CheckVerdict.Skipped(Phrases.EndWithPeriod(unread)), release.Job);
+        }
+
+        string subject = Invariant($"Revision {revision.Number} of the Helm release '{release.Name}'");
+        if (revision.IsDeployed)
+        {
+            return CheckVerdict.Passed($"{subject} is deployed.");
+        }
+
+        var finding = new CheckVerdict(
+            isDeep ? CheckResult.Failed : CheckResult.Warning,
+            string.Empty,
+            new Suggestion.Show($"helm history {release.Name}"),
+            [release.Name]
+        );
+        return revision.IsPending
+            ? DescribePending(release, revision, subject, finding, now)
+            : DescribeFailure(release, revision, subject, finding);
+    }
+
+    private static CheckVerdict DescribeFailure(
+        ObservedRelease release,
+        ReleaseRevision revision,
+        string subject,
+        CheckVerdict finding
+    )
+    {
+        string state = revision.Status == "failed" ? "has failed" : $"is {revision.Status}";
+        if (release.Job is not null)
+        {
+            string quotation = LogExcerpt.Quote(revision.Reason, maxWords: 15);
+            return AddJob(finding with { Detail = $"{subject} {state}: {quotation}" }, release.Job);
+        }
+
+        string remedy = RefusedDeletionPattern().IsMatch(revision.Reason)
+            ? "Do not remove what protects these objects. Annotate them with 'helm.sh/resource-policy=keep' before "
+                + "you upgrade again."
+            : "Correct that before you upgrade again.";
+
+        // After a timeout, the finding about the Pod that was not ready comes first.
+        return finding with
+        {
+            Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)} {remedy}",
+            IsMinor = TimeoutPattern().IsMatch(revision.Reason),
+        };
+    }
+
+    private static CheckVerdict DescribePending(
+        ObservedRelease release,
+        ReleaseRevision revision,
+        string subject,
+        CheckVerdict finding,
+        DateTimeOffset now
+    )
+    {
+        string state = $"{subject} began {Progress.FormatAge(now - revision.Created)}, and is {revision.Status}.";
+        if (release.Job is { } job && HasLastingFault(job, now))
+        {
+            return AddJob(finding with { Detail = state }, job);
+        }
+
+        bool hasNothingToWaitFor =
+            release is { Job: null, Objects: { } objects }
+            && objects.All(item => item.IsSettled && !(now - item.LastWrite < MaxReactionTime));
+        if (!hasNothingToWaitFor && now - revision.Created < MaxUpgradeTime)
+        {
+            return AddJob(CheckVerdict.Skipped($"{state} Helm can still be running."), release.Job) with { Fix = null };
+        }
+
+        return finding with
+        {
+            Detail =
+                $"{state} Helm has probably been killed, and refuses each further upgrade. If no Helm is running, "
+                + $"delete the Secret '{revision.Secret}', which loses only the values of that attempt. "
+                + "Avoid 'helm rollback', which can replace servers.",
+        };
+    }
+
+    // A Job replaces a failed Pod, so the fault dates from its first attempt.
+    private static bool HasLastingFault(ObservedComponent job, DateTimeOffset now)
+    {
+        if (job.FindFaultyPod(now) is not { } attempt)
+        {
+            return job.LacksPods(now);
+        }
+
+        DateTimeOffset firstAttempt = job.Pods.Min(static pod => pod.Created);
+        return PodHealth.HasLastingFault(attempt with { Since = firstAttempt }, hasWorkingPeer: true, now);
+    }
+
+    private static CheckVerdict AddJob(CheckVerdict verdict, ObservedComponent? job)
+    {
+        if (job is null)
+        {
+            return verdict;
+        }
+
+        if (job.Explanation is not { } explanation)
+        {
+            string rejection = $"The {job.Id} cannot create a Pod: {LogExcerpt.Quote(job.CreationFailure!.Message)}";
+            return verdict with { Detail = $"{verdict.Detail} {rejection}", Fix = job.Id.SuggestDescribe() };
+        }
+
+        string? problem = explanation.Pod.IsWorking ? null : $" {explanation.Pod.Describe()}";
+        return explanation.AddTo(
+            verdict with
+            {
+                Detail = $"{verdict.Detail} The {job.Id} has not completed.{problem}",
+            }
+        );
+    }
+
+    [GeneratedRegex(@"\b(delete|deleting|deletion)\b.*\b(forbidden|denied)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex RefusedDeletionPattern();
+
+    [GeneratedRegex("deadline exceeded|timed out waiting", RegexOptions.CultureInvariant)]
+    private static partial Regex TimeoutPattern();
+}
