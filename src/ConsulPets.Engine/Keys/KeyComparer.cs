@@ -1,4 +1,5 @@
 using ConsulPets.Keys;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Keys;
 
@@ -51,6 +52,33 @@ internal sealed class KeyComparer(DataSource target, KeySource source)
         }
 
         return GetDifferences();
+    }
+
+    /// <summary>Returns the keys that an import without -Force would refuse.</summary>
+    /// <remarks>The import reads each key in a transaction, which an account that only reads can be denied.</remarks>
+    public static async Task<KeyEditReport> FindRefusalsAsync(
+        DataSource target,
+        KeyDifference[] differences,
+        CancellationToken cancellationToken
+    )
+    {
+        long maxValueBytes = await target.Agent.ReadMaxValueBytesAsync(cancellationToken) ?? long.MaxValue;
+        var reader = new KeyReader(target);
+        var report = new KeyEditReport(target.Name, KeyEditKind.Import);
+        foreach (KeyDifference difference in differences)
+        {
+            string name = difference.Edit.Name;
+            if (KeyImportRules.FindRefusal(difference, maxValueBytes) is { } refusal)
+            {
+                report[name] = refusal;
+            }
+            else if (KeyImportRules.CanBeRejected(name) && await reader.IsRejectedAsync(name, cancellationToken))
+            {
+                report[name] = KeyState.Rejected;
+            }
+        }
+
+        return report;
     }
 
     private async Task ReadAsync(bool readsWholePrefix, CancellationToken cancellationToken)

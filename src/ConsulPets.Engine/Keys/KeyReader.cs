@@ -13,11 +13,14 @@ internal sealed class KeyReader(DataSource source)
     /// <summary>Returns one key. Null if it does not exist.</summary>
     public async Task<KeyEntry?> FindAsync(string name, CancellationToken cancellationToken)
     {
-        List<KeyEntry>? keys = KeyRange.ForKey(name) is { } range
-            ? await ReadRangeAsync(source.Agent, range, cancellationToken)
-            : null;
+        List<KeyEntry>? keys = await FindByUrlAsync(name, cancellationToken);
         return keys is null ? await FindByTransactionAsync(name, cancellationToken) : keys.FirstOrDefault();
     }
+
+    /// <summary>Returns whether Consul rejects a name, which depends on its version.</summary>
+    public async Task<bool> IsRejectedAsync(string name, CancellationToken cancellationToken) =>
+        await FindByUrlAsync(name, cancellationToken) is null
+        && await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken) is null;
 
     /// <summary>Returns the keys that match a pattern, and then fails if ACLs can have hidden one.</summary>
     public async IAsyncEnumerable<KeyEntry> ReadCompletelyAsync(
@@ -200,6 +203,40 @@ internal sealed class KeyReader(DataSource source)
     /// <summary>Returns the keys and the folders that are directly in a folder.</summary>
     public async Task<string[]> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
         await ListNamesAsync(KeyRange.Around(folder), "&separator=/", cancellationToken) ?? [];
+
+    // Null if a URL cannot contain the name, or if Consul rejects it.
+    private async Task<List<KeyEntry>?> FindByUrlAsync(string name, CancellationToken cancellationToken)
+    {
+        // A range distrusts U+FFFD, because it gets its names from a list. Here, that character means itself.
+        if (KeyRange.ForKey(name.Replace('\uFFFD', '_')) is not { } range)
+        {
+            return null;
+        }
+
+        return await ReadRangeAsync(source.Agent, range with { Start = name }, cancellationToken);
+    }
+
+    // Consul lists a byte that is not UTF-8 as U+FFFD, which is also a valid character. A name with such a byte is
+    // either not found under the listed text, or it is listed beside the valid name with the same text.
+    private async Task RequireExactNameAsync(string listedName, CancellationToken cancellationToken)
+    {
+        if (!listedName.Contains('\uFFFD'))
+        {
+            return;
+        }
+
+        if (repeatedNames.Contains(listedName) || await FindAsync(listedName, cancellationToken) is null)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ConsulRequestFailed,
+                $"The name of the key '{new KeyEntry(listedName, [])}' is not UTF-8, "
+                    + "so Consul does not return it exactly.",
+                "Let the program that has written the key rename it. "
+                    + "To read its value, save a snapshot, and use Get-ConsulSnapshotKey.",
+                listedName
+            );
+        }
+    }
 
     // Null if Consul rejects the prefix.
     private async Task<string[]?> ListNamesAsync(KeyRange scope, string options, CancellationToken cancellationToken)

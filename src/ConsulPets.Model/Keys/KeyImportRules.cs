@@ -5,7 +5,11 @@ namespace ConsulPets.Keys;
 /// <summary>A key that differs between a folder or a file, and Consul.</summary>
 /// <param name="Edit">The write or the deletion that removes the difference.</param>
 /// <param name="CurrentSize">The size of the value in Consul. Null if the key does not exist there.</param>
-internal sealed record KeyDifference(ConsulKeyChange Change, KeyEdit Edit, int? CurrentSize = null);
+internal sealed record KeyDifference(ConsulKeyChange Change, KeyEdit Edit, int? CurrentSize = null)
+{
+    /// <summary>Whether a client holds the key as a lock.</summary>
+    public bool IsLocked { get; init; }
+}
 
 /// <summary>Decides what an import writes and deletes.</summary>
 internal static class KeyImportRules
@@ -65,8 +69,8 @@ internal static class KeyImportRules
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"'{source.Path}' has no keys, so -Prune would delete all keys of '{source.Prefix}'. "
-                    + "Nothing was changed.",
+                $"'{source.Path}' has no keys, so an import with -Prune refuses to delete all keys of "
+                    + $"'{source.Prefix}'.",
                 "Check the path. To delete all of these keys, pipe them from Get-ConsulKey to Remove-ConsulKey.",
                 source.Path
             );
@@ -90,8 +94,8 @@ internal static class KeyImportRules
             {
                 throw new ConsulPetsException(
                     ErrorId.InvalidArgument,
-                    $"The folder for '{new KeyEntry(folder, [])}' is empty, so -Prune would delete all keys below it. "
-                        + "Nothing was changed.",
+                    $"The folder for '{new KeyEntry(folder, [])}' is empty, so an import with -Prune refuses to "
+                        + "delete the keys below it.",
                     "If it is a submodule of Git, check it out. To delete these keys, remove the folder.",
                     source.Path
                 );
@@ -99,14 +103,24 @@ internal static class KeyImportRules
         }
     }
 
-    /// <summary>Returns the reason for which an import refuses a key, as far as its name and its size show.</summary>
+    /// <summary>Returns why an import refuses a key, as far as its name, its size, and its lock show.</summary>
     public static KeyState? FindRefusal(KeyDifference difference, long maxValueBytes)
     {
         KeyState state = difference.Edit.Compare(null, isOwnSet: false, force: false, maxValueBytes);
-        bool isRefused =
-            difference.Change == ConsulKeyChange.Added ? state != KeyState.New : state == KeyState.TooLarge;
-        return isRefused ? state : null;
+        return state switch
+        {
+            KeyState.TooLarge or KeyState.Unsupported => state,
+            KeyState.Misnamed when difference.Change == ConsulKeyChange.Added => state,
+            _ => difference.IsLocked ? KeyState.Locked : null,
+        };
     }
+
+    /// <summary>Returns whether a name is so unusual that only Consul knows whether its version accepts it.</summary>
+    public static bool CanBeRejected(string name) =>
+        name.StartsWith('/')
+        || name.Contains("..", StringComparison.Ordinal)
+        || name.Contains('%')
+        || LikelyKeyName.Find(name) != name;
 
     /// <summary>Returns what an import with -Prune does with a key of the prefix. Null if the key stays.</summary>
     /// <param name="location">Where the key was read.</param>
@@ -116,7 +130,8 @@ internal static class KeyImportRules
         if (source.Keys.TryGetValue(currentKey.Name, out KeyEdit? edit))
         {
             bool isEqual = edit.ToEntry(currentKey).HasContentOf(currentKey);
-            return isEqual ? null : new KeyDifference(ConsulKeyChange.Changed, edit, size);
+            var change = new KeyDifference(ConsulKeyChange.Changed, edit, size) { IsLocked = currentKey.IsLocked };
+            return isEqual ? null : change;
         }
 
         string relativeName = currentKey.Name[source.Prefix.Length..];

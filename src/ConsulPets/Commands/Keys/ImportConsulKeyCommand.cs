@@ -1,7 +1,5 @@
 using System.Management.Automation;
-using ConsulPets.Completion;
 using ConsulPets.Engine.Keys;
-using ConsulPets.Hosting;
 using ConsulPets.Keys;
 
 namespace ConsulPets.Commands;
@@ -9,61 +7,44 @@ namespace ConsulPets.Commands;
 /// <summary>Makes the keys in Consul equal to a folder or a file.</summary>
 [Cmdlet(VerbsData.Import, "ConsulKey", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(void))]
-public sealed class ImportConsulKeyCommand : KeyEditCmdlet
+public sealed class ImportConsulKeyCommand : KeySourceCmdlet
 {
-    [Parameter(Mandatory = true, Position = 0)]
-    [ValidateNotNullOrEmpty]
-    public string Path { get; set; } = string.Empty;
-
-    [Parameter(Position = 1)]
-    [ValidateNotNullOrEmpty]
-    [ArgumentCompleter(typeof(LiteralKeyCompleter))]
-    public string? Prefix { get; set; }
-
-    [Parameter]
-    [Alias("Name")]
-    [ArgumentCompleter(typeof(PetSetCompleter))]
-    [PetSetRow]
-    public override PetSetReference? PetSet { get; set; }
-
     [Parameter]
     public SwitchParameter Prune { get; set; }
 
-    private protected override KeyEditKind Kind => KeyEditKind.Import;
+    [Parameter]
+    public SwitchParameter Force { get; set; }
 
-    private protected override async Task<List<KeyEditor>> PlanAsync()
+    private protected override string Activity => EditActivity;
+
+    protected override async Task ProcessAsync()
     {
-        RefusePipelineInput();
-        KeySource source = KeySourceReader.Read(await ResolvePathAsync(Path), Prefix, LogVerbose, StopToken);
-        if (Prune)
+        DescribeStop = DescribeEarlyStop;
+        KeyEditor editor = await PlanAsync();
+
+        // Only deletions have a high impact. Without them, the command asks as rarely as Set-ConsulKey does.
+        bool needsPlan = editor.Report.HasPendingDeletions || await OnPipelineThreadAsync(IsWhatIfOrConfirm);
+
+        // A blocked import has no plan. It writes nothing, and ends with the error for its key.
+        if (editor.Report.IsBlocked || !needsPlan || await ConfirmPlanAsync([editor]))
         {
-            KeyImportRules.RequireCanPrune(source);
+            await ApplyAsync([editor]);
         }
+    }
 
-        DataLocation location = await OnPipelineThreadAsync(() => SpecifiedLocation);
-        DataSource target = await OpenTargetAsync(location);
-        var comparer = new KeyComparer(target, source);
-        KeyDifference[] differences = Prune
-            ? await comparer.CompareAllAsync(StopToken)
-            : await comparer.FindWritesAsync(StopToken);
-        KeyImportRules.RequireFilledFolders(source, differences);
-
-        KeyEditor editor = await PlanEditsAsync(target, location, KeyImportRules.OrderEdits(differences));
+    private async Task<KeyEditor> PlanAsync()
+    {
+        KeyComparison comparison = await CompareAsync(Prune, comparer =>
+            Prune ? comparer.CompareAllAsync(StopToken) : comparer.FindWritesAsync(StopToken)
+        );
+        (KeySource source, DataLocation location, DataSource target, KeyDifference[] differences) = comparison;
+        IEnumerable<KeyEdit> edits = KeyImportRules.OrderEdits(differences);
+        KeyEditor editor = await PlanEditsAsync(target, location, edits, KeyEditKind.Import, Force);
         foreach (string name in source.Keys.Keys.Except(differences.Select(static key => key.Edit.Name)))
         {
             editor.AddEqualKey(name);
         }
 
-        return [editor];
-    }
-
-    // Only deletions have a high impact. Without them, the command asks as rarely as Set-ConsulKey does.
-    private protected override async Task<bool> ConfirmPlanAsync(List<KeyEditor> editors)
-    {
-        KeyEditReport report = editors.Single().Report;
-        bool needsPlan = report.HasPendingDeletions || await OnPipelineThreadAsync(IsWhatIfOrConfirm);
-
-        // A blocked import has no plan. It writes nothing, and ends with the error for its key.
-        return report.IsBlocked || !needsPlan || await base.ConfirmPlanAsync(editors);
+        return editor;
     }
 }

@@ -7,7 +7,7 @@ using ConsulPets.Snapshots;
 namespace ConsulPets.Commands;
 
 /// <summary>A command for keys. A piped key leads to its own set, unless parameters name another one.</summary>
-public abstract class KeyCmdlet : DataCmdlet
+public abstract partial class KeyCmdlet : DataCmdlet
 {
     private readonly Dictionary<DataSource, bool> hasLeadingSlashes = [];
 
