@@ -7,6 +7,8 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>Reads live keys in batches from the leader, because a follower can lack the last write.</summary>
 internal sealed class KeyReader(DataSource source)
 {
+    private readonly HashSet<string> repeatedNames = [];
+
     /// <summary>Whether Consul has reported that ACLs hide keys.</summary>
     public bool IsFiltered { get; private set; }
 
@@ -28,17 +30,6 @@ internal sealed class KeyReader(DataSource source)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        if (!pattern.HasWildcard)
-        {
-            // Consul denies the request for a single key instead of hiding the key.
-            if (await FindAsync(pattern.Prefix, cancellationToken) is { } onlyKey)
-            {
-                yield return onlyKey;
-            }
-
-            yield break;
-        }
-
         await foreach (KeyEntry key in ReadAllAsync(pattern.Prefix, pattern.Matches, cancellationToken))
         {
             yield return key;
@@ -62,17 +53,7 @@ internal sealed class KeyReader(DataSource source)
         {
             foreach (KeyEntry key in await CompleteAsync(batch, onUnreadable: null, cancellationToken))
             {
-                // Consul returns a byte that is not UTF-8 as U+FFFD, which names another key.
-                if (key.Name.Contains('\uFFFD'))
-                {
-                    throw new ConsulPetsException(
-                        ErrorId.ConsulRequestFailed,
-                        $"The name of the key '{key}' is not UTF-8, so Consul does not return it exactly.",
-                        "Let the program that has written the key rename it, or select other keys.",
-                        key.Name
-                    );
-                }
-
+                await RequireExactNameAsync(key.Name, cancellationToken);
                 yield return key;
             }
         }
@@ -91,7 +72,8 @@ internal sealed class KeyReader(DataSource source)
         {
             try
             {
-                if (await FindByTransactionAsync(name, cancellationToken) is { } key)
+                await RequireExactNameAsync(name, cancellationToken);
+                if (await FindAsync(name, cancellationToken) is { } key)
                 {
                     keys.Add(key);
                 }
@@ -152,6 +134,7 @@ internal sealed class KeyReader(DataSource source)
             names = await ListNamesAsync(scope, string.Empty, cancellationToken) ?? [];
         }
 
+        repeatedNames.UnionWith(names.Where((name, index) => index > 0 && name == names[index - 1]));
         long? maxValueBytes = await source.Agent.ReadMaxValueBytesAsync(cancellationToken);
         var batches = new KeyBatches(names, maxValueBytes ?? KeyEntry.MaxTransactionBytes);
         while (batches.ReadCount < names.Length)
@@ -173,16 +156,13 @@ internal sealed class KeyReader(DataSource source)
 
     /// <summary>Returns a key whose name a URL cannot contain. Null if it does not exist.</summary>
     /// <remarks>A transaction is a PUT, which needs more permissions in Kubernetes than a read.</remarks>
-    public async Task<KeyEntry?> FindByTransactionAsync(string name, CancellationToken cancellationToken)
+    private async Task<KeyEntry?> FindByTransactionAsync(string name, CancellationToken cancellationToken)
     {
         string problem = $"Cannot read the key '{new KeyEntry(name, [])}', because a URL cannot contain its name.";
         Dictionary<string, KeyEntry>? keys;
         try
         {
-            // Consul lists a byte that is not UTF-8 as U+FFFD.
-            keys = name.Contains('\uFFFD')
-                ? null
-                : await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken);
+            keys = await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -319,5 +299,5 @@ internal sealed class KeyReader(DataSource source)
 
 /// <summary>The matching keys of one read.</summary>
 /// <param name="Keys">The keys with their values, in no particular order.</param>
-/// <param name="UnreadNames">The other keys, which only <see cref="KeyReader.FindByTransactionAsync"/> reads.</param>
+/// <param name="UnreadNames">The other keys, which only <see cref="KeyReader.FindAsync"/> reads.</param>
 internal sealed record KeyBatch(IReadOnlyList<KeyEntry> Keys, IReadOnlyList<string> UnreadNames);

@@ -47,8 +47,7 @@ public sealed class KeyFileScenario
         using var ns = new TestNamespace(cluster, "refused-keys");
         using Shell shell = Start(ns, "proxy: { /api: x }");
 
-        Assert.Equal("KeyNotChanged", shell.Run(Compare).ErrorId);
-        Assert.Equal("KeyNotChanged", shell.Run(Import).ErrorId);
+        AssertBothRefuse(shell, "KeyNotChanged");
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -61,8 +60,128 @@ public sealed class KeyFileScenario
         shell.Set("file", folder.FullName);
         shell.Ok("Set-ConsulKey shop/shared/x 1 @kube");
 
-        Assert.Equal("InvalidArgument", shell.Run($"{Import} -Prune").ErrorId);
+        AssertBothRefuse(shell, "InvalidArgument");
+        Assert.Empty(shell.Run(Compare).Output);
         Assert.Equal(["shop/shared/x"], ns.Api.Keys("consul-0", "shop"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Comparison_fails_for_a_source_without_keys(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "no-keys");
+        using Shell shell = Start(ns, "tags: []");
+        ns.Api.PutKey("consul-0", "shop/a");
+
+        AssertBothRefuse(shell, "InvalidArgument");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Comparison_fails_for_a_change_of_a_locked_key(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "locked-key");
+        using Shell shell = Start(ns, "leader: other");
+        Lock(ns, "shop/leader");
+
+        AssertBothRefuse(shell, "KeyNotChanged");
+    }
+
+    // Which names Consul rejects depends on its version.
+    [Scenario(ClusterKind.Sandbox)]
+    public void Comparison_and_import_agree_about_each_odd_name_of_an_export(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "odd-names");
+        using Shell shell = Start(ns, string.Empty);
+        string file = Path.Combine(ns.Folder, "odd.json");
+        shell.Set("file", file);
+        (string Key, int Size)[] keys =
+        [
+            ("shop/../a", 1),
+            ("shop/a ", 1),
+            ("shop/a//b", 1),
+            ("shop/a//b", 500_000),
+            ("shop/%2e%2e/a", 1),
+        ];
+
+        Assert.All(keys, key =>
+        {
+            string value = Convert.ToBase64String(new byte[key.Size]);
+            File.WriteAllText(file, $$"""[{ "key": "{{key.Key}}", "flags": 0, "value": "{{value}}" }]""");
+            string? comparisonError = shell.Run(Compare).ErrorId;
+            Assert.Equal(shell.Run(Import).ErrorId, comparisonError);
+        });
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Comparison_refuses_an_unclear_target_as_the_import_does(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "two-targets");
+        using Shell shell = Start(ns, "a: 1");
+        string address = shell.Servers()["consul-0"].Text("PodIP");
+
+        string output = UserScript.Run(
+            ns,
+            $$"""
+            $env:CONSUL_HTTP_ADDR = '{{address}}:8500'
+            try { Compare-ConsulKey shop.yaml -ErrorAction Stop } catch { $_.FullyQualifiedErrorId }
+            """
+        );
+
+        Assert.Contains("PetSetAmbiguous", output, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Name_with_a_replacement_character_is_a_key_like_any_other(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "replacement");
+        using Shell shell = Start(ns, "caf\uFFFD: 1");
+        shell.Set("export", Path.Combine(ns.Folder, "shop.json"));
+
+        shell.Ok(Import);
+        shell.Ok("Export-ConsulKey shop/ $export @kube");
+
+        Assert.Empty(shell.Ok("Compare-ConsulKey $export -Prefix shop @kube").Output);
+        Assert.Equal("1", shell.One("Get-ConsulKey shop/caf`u{fffd} @kube").Text("Value"));
+        File.WriteAllText(Path.Combine(ns.Folder, "shop.yaml"), "a: 1");
+        shell.Ok($"{Import} -Prune");
+        Assert.Equal(["shop/a"], ns.Api.Keys("consul-0", "shop"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Name_without_a_wildcard_exports_all_keys_that_start_with_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "export-prefix");
+        using Shell shell = Start(ns, string.Empty);
+        shell.Ok("-split 'other shop shop/a shop2' | Set-ConsulKey -Value x @kube");
+
+        string result = shell.Show("Export-ConsulKey shop $file -Force @kube");
+
+        string export = File.ReadAllText(Path.Combine(ns.Folder, "shop.yaml"));
+        JsonElement[] items = JsonSerializer.Deserialize<JsonElement[]>(export)!;
+        Assert.Equal(["shop", "shop/a", "shop2"], items.Select(static item => $"{item.At("key")}"));
+        Assert.Contains("'shop*'", result, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Token_that_cannot_list_keys_imports_them_but_does_not_prune(ClusterKind cluster)
+    {
+        const string Settings = "@{ acl = @{ enable_key_list_policy = $true } }";
+        const string Rules = """
+            key "shop/a" { policy = "write" }
+            key "shop/b" { policy = "write" }
+            """;
+        using var ns = new TestNamespace(cluster, "unlisted-keys");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Acl -ServerConfig {Settings}");
+        shell.Set("file", Path.Combine(ns.Folder, "shop.yaml"));
+        File.WriteAllText(Path.Combine(ns.Folder, "shop.yaml"), "a: 1\nb: 2");
+        shell.Ok("'shop/a', 'shop/old' | Set-ConsulKey -Value x @kube");
+        shell.Set("token", ns.CreateAclToken("shop", Rules));
+
+        Assert.Equal("ConsulPermissionDenied", shell.Run($"{Import} -Token $token -Prune").ErrorId);
+        Assert.Equal("ConsulPermissionDenied", shell.Run($"{Compare} -Token $token").ErrorId);
+        Assert.Matches("(?s)cannot list the keys.*Wrote 2 keys", shell.Show($"{Import} -Token $token -Verbose"));
+        Assert.Matches("Wrote 0 keys.*Already equal: 2 keys", shell.Show($"{Import} -Token $token"));
+        Assert.Equal(["1", "2", "x"], Show(shell.Ok("(Get-ConsulKey shop/* @kube).Value")));
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -73,6 +192,10 @@ public sealed class KeyFileScenario
         string address = shell.Servers()["consul-0"].Text("PodIP");
         ns.Api.Run("consul-0", "curl", "-sS", "-X", "PUT", "-d", "x", $"{address}:8500/v1/kv/shop/caf%E9");
 
+        Assert.Equal("ConsulRequestFailed", shell.Run("Export-ConsulKey shop/ $file -Force @kube").ErrorId);
+
+        // Consul lists this valid name with the same text.
+        ns.Api.Run("consul-0", "curl", "-sS", "-X", "PUT", "-d", "x", $"{address}:8500/v1/kv/shop/caf%EF%BF%BD");
         Assert.Equal("ConsulRequestFailed", shell.Run("Export-ConsulKey shop/ $file -Force @kube").ErrorId);
     }
 
@@ -255,6 +378,12 @@ public sealed class KeyFileScenario
         Assert.Matches("(?s)Added.*shop/db/host.*Removed.*shop/old.*Wrote 1 key.*Deleted 1 key.*Exported 2", output);
         Assert.Matches(@"(?s)context 'prod'.*equal \(2 keys\).*Wrote 0 keys.*differences: 0", output);
         Assert.Matches("keys: shop/Logging/Level shop/db/host shopping/a", output);
+    }
+
+    private static void AssertBothRefuse(Shell shell, string errorId)
+    {
+        Assert.Equal(errorId, shell.Run($"{Import} -Prune").ErrorId);
+        Assert.Equal(errorId, shell.Run(Compare).ErrorId);
     }
 
     // Creates one server, and the file $file.

@@ -59,7 +59,6 @@ public sealed class KeySourceReaderTests : IDisposable
     [InlineData("a.json", """[{"Key": "shop/a", "Flags": 0, "Value": "blue"}]""", "exactly the fields")]
     [InlineData("a.json", """[{"key": "shop/a", "flags": 0, "value": "hunter2"}]""", "not Base64")]
     [InlineData("a.json", """[{"key": "shop/a", "flags": 1.8e19, "value": ""}]""", "not a whole number")]
-    [InlineData("a.json", """[{"key": "shop/\ufffd", "flags": 0, "value": ""}]""", "not decoded")]
     [InlineData("a.json", """[{"key": "shopping/a", "flags": 0, "value": ""}]""", "outside the prefix 'shop/'")]
     [InlineData("a.json", """[{"key": "shop/a", "flags": 0, "value": "", "namespace": "b"}]""", "Enterprise")]
     [InlineData("a.json", """{"key": "shop/a", "flags": 0, "value": ""}""", "no list")]

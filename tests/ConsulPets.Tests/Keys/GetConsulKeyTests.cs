@@ -95,8 +95,9 @@ public sealed class GetConsulKeyTests : FakeShellTest
 
     private void ServeKeys(string[] names) => Server.On("GET", ".*/v1/kv/(?<prefix>.*)", call =>
         {
+            // U+FFFD stands for a byte that is not UTF-8, so it does not select the key.
             IEnumerable<string> matches = names.Where(name =>
-                name.StartsWith(call["prefix"], StringComparison.Ordinal)
+                name.Replace('\uFFFD', '\0').StartsWith(call["prefix"], StringComparison.Ordinal)
             );
             bool listsNames = call.Request.Query.Contains("keys", StringComparison.Ordinal);
             IEnumerable<object> keys = matches.Select(static name => new

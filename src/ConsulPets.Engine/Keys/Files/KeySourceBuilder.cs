@@ -95,9 +95,6 @@ internal sealed class KeySourceBuilder(string path, string prefix, CancellationT
             { Length: > KeyEntry.MaxNameLength } => Invariant(
                 $"a name has more than {KeyEntry.MaxNameLength:N0} characters"
             ),
-
-            // Consul exports a byte that is not UTF-8 as U+FFFD, which would name another key.
-            _ when name.Contains('\uFFFD') => "a name has a character that was not decoded",
             _ => null,
         };
         if (problem is not null)

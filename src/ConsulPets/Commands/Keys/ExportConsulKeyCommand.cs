@@ -35,22 +35,29 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
         string path = await ResolvePathAsync(Path);
         FilePaths.RequireNew(path, Force);
         DataSource source = await OpenForReadingAsync(BoundLocation, PetSet, ReadOrder.PreferLeader, Stale);
-        string action = $"Export keys of {source.Name} to '{path}'";
+        List<KeyPattern> patterns = [];
+        foreach (string text in Key)
+        {
+            // A user of 'consul kv export shop' expects all keys that start with this name.
+            KeyPattern pattern = await ParsePatternAsync(source, text);
+            patterns.Add(pattern.HasWildcard ? pattern : new KeyPattern($"{KeyPattern.Escape(pattern.Prefix)}*"));
+        }
+
+        string selection = Phrases.List([.. patterns.Select(static pattern => $"'{KeyInput.Show(pattern.Text)}'")]);
+        string action = $"Export the keys {selection} of {source.Name} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            int count = await KeyExport.WriteAsync(path, Force, ReadKeysAsync(source));
-            await InformAsync($"Exported {Phrases.Count(count, "key")} of {source.Name} to '{path}'.");
+            int count = await KeyExport.WriteAsync(path, Force, ReadKeysAsync(source, patterns));
+            await InformAsync($"Exported {Phrases.Count(count, "key")} ({selection}) of {source.Name} to '{path}'.");
         }
     }
 
-    private async IAsyncEnumerable<KeyEntry> ReadKeysAsync(DataSource source)
+    private async IAsyncEnumerable<KeyEntry> ReadKeysAsync(DataSource source, List<KeyPattern> patterns)
     {
         var reader = new KeyReader(source);
         HashSet<string> exportedNames = [];
-        foreach (string text in Key)
+        foreach (KeyPattern pattern in patterns)
         {
-            // A user of 'consul kv export shop/' expects the whole folder, and not only the key of that name.
-            KeyPattern pattern = await ParsePatternAsync(source, text.EndsWith('/') ? $"{text}*" : text);
             bool hasMatch = false;
             await foreach (KeyEntry key in reader.ReadCompletelyAsync(pattern, StopToken))
             {
