@@ -71,12 +71,33 @@ groups:
           summary: The memory of {{ $labels.namespace }}/{{ $labels.pet_set }} has grown by more than half within a day.
           command: Measure-ConsulSnapshot -PetSet {{ $labels.pet_set }} -Namespace {{ $labels.namespace }}
 
+      # Consul reports only the remaining time of a certificate. This rule keeps the highest value as the lifetime,
+      # also beyond the retention of Prometheus. A fall by two days within one day is a change to a shorter lifetime.
+      - record: pod:consul_agent_tls_cert_lifetime:seconds
+        expr: |
+          (
+            last_over_time(pod:consul_agent_tls_cert_lifetime:seconds[1d])
+            > max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"})
+            unless
+            max by (namespace, pet_set, pod) (max_over_time(consul_agent_tls_cert_expiry{job="consul"}[1d]))
+            - max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"}) > 2 * 24 * 3600
+          )
+          or max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"} > 0)
+
       # Without TLS, the metric is zero or not a number.
+      # cert-manager and Vault renew a short-lived certificate before the last tenth of its lifetime.
       - alert: ConsulCertificateExpires
-        expr: min by (namespace, pet_set) (consul_agent_tls_cert_expiry{job="consul"} != 0) < 14 * 24 * 3600
+        expr: |
+          min by (namespace, pet_set) (
+            consul_agent_tls_cert_expiry{job="consul"} != 0
+            unless on (namespace, pet_set, pod) (
+              max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"})
+              >= pod:consul_agent_tls_cert_lifetime:seconds / 10
+            )
+          ) < 14 * 24 * 3600
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: A certificate of {{ $labels.namespace }}/{{ $labels.pet_set }} expires within 14 days.
           description: After a renewal, this alert can continue for an hour, because Consul refreshes the metric hourly.
-          command: Update-ConsulServerCertificate {{ $labels.pet_set }} -Namespace {{ $labels.namespace }}
+          command: Test-ConsulPetSet {{ $labels.pet_set }} -Namespace {{ $labels.namespace }}

@@ -42,8 +42,11 @@ public sealed record ConsulPetSetState : ClusterObject
     /// <summary>When the next certificate of a server or a CA expires.</summary>
     public DateTime? CertificateExpires { get; init; }
 
-    /// <summary>That certificate, in words.</summary>
+    /// <summary>The certificate that needs a renewal, or else the next one that expires, in words.</summary>
     public required string Certificate { get; init; }
+
+    /// <summary>Whether the checks report that a certificate expires.</summary>
+    internal bool IsCertificateNearEnd { get; init; }
 
     /// <summary>The servers, including those without a Pod.</summary>
     public IReadOnlyList<ConsulPetState> Servers

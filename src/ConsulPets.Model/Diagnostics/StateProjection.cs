@@ -18,6 +18,10 @@ internal static class StateProjection
     {
         ConsulPetSet set = observation.ToPetSet();
         ObservedCertificate? nextToExpire = certificates?.MinBy(static certificate => certificate.NotAfter);
+        DateTimeOffset now = observation.ObservedAt;
+        ObservedCertificate? nearEnd = certificates
+            ?.Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
+            .MinBy(static certificate => certificate.NotAfter);
         ConsulPetState[] servers = CreateServerStates(observation);
 
         // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
@@ -41,7 +45,12 @@ internal static class StateProjection
             LastBackup = backups is [var backup, ..] ? backup.NewestTestedBackup?.Time : null,
             Backup = DescribeBackups(backups, observation.ObservedAt),
             CertificateExpires = nextToExpire?.NotAfter.LocalDateTime,
-            Certificate = DescribeCertificate(observation, nextToExpire, isReadable: certificates is not null),
+            IsCertificateNearEnd = nearEnd is not null,
+            Certificate = DescribeCertificate(
+                observation,
+                nearEnd ?? nextToExpire,
+                isReadable: certificates is not null
+            ),
             Servers = servers,
         };
     }

@@ -138,11 +138,10 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> RecentStates,
         yield return RenderField("Tolerance", DescribeTolerance);
         yield return RenderField("Operation", DescribeOperation);
         yield return RenderField("Backup", static state => state.Backup);
-        bool expiresSoon = State.CertificateExpires is { } expiry && expiry < State.Time.AddDays(30);
         yield return RenderField(
             "Certificate",
             static state => state.Certificate,
-            expiresSoon ? LineStyle.Bad : LineStyle.Plain
+            State.IsCertificateNearEnd ? LineStyle.Bad : LineStyle.Plain
         );
         yield return new FrameLine(string.Empty);
     }

@@ -100,11 +100,36 @@ tests:
       - { eval_time: 25h, expr: 'count(ALERTS{alertname="ConsulDataGrowsFast",alertstate="firing"})', exp_samples: [] }
       - { eval_time: 27h, expr: 'count(ALERTS{alertname="ConsulDataGrowsFast",alertstate="firing"})', exp_samples: [{ value: 1 }] }
 
+  - name: A short-lived certificate is renewed twice, and then no more
+    interval: 1m
+    input_series:
+      - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
+        values: 36000-60x499 36000-60x499 36000-60x590
+    promql_expr_test:
+      - eval_time: 25h
+        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[25h]))
+        exp_samples: []
+      - eval_time: 26h
+        expr: count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})
+        exp_samples: [{ value: 1 }]
+
+  - name: A long-lived certificate is replaced by short-lived ones
+    interval: 1m
+    input_series:
+      - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
+        values: 300000000x60 86400-60x959 86400-60x959
+    promql_expr_test:
+      - eval_time: 32h
+        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[32h]))
+        exp_samples: []
+
   - name: A certificate expires
     interval: 1m
     input_series:
-      - { series: 'consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}', values: 9000000x15 90000x15 }
-      - { series: 'consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-1"}', values: 0x30 }
+      - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
+        values: 150000x15 10000x15
+      - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-1"}
+        values: 0x30
     promql_expr_test:
       - { eval_time: 15m, expr: 'count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})', exp_samples: [] }
       - { eval_time: 30m, expr: 'count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})', exp_samples: [{ value: 1 }] }
@@ -116,4 +141,4 @@ tests:
             exp_annotations:
               summary: A certificate of shop/consul expires within 14 days.
               description: After a renewal, this alert can continue for an hour, because Consul refreshes the metric hourly.
-              command: Update-ConsulServerCertificate consul -Namespace shop
+              command: Test-ConsulPetSet consul -Namespace shop

@@ -1,4 +1,5 @@
 using ConsulPets.Diagnostics;
+using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
@@ -54,6 +55,25 @@ public sealed class WatchFrameTests
             line.IsChanged
         );
         Assert.Matches(@"^\* .*server-0 .*10-0-1-23 +CrashLoopBackOff$", changed.Text);
+    }
+
+    [Theory]
+    [InlineData(3, 1, false)]
+    [InlineData(30, 10, false)]
+    [InlineData(30, 2, true)]
+    [InlineData(3650, 29, true)]
+    [InlineData(3, -1, true)]
+    public void Certificate_is_marked_when_the_check_reports_it(int lifetimeDays, int remainingDays, bool isMarked)
+    {
+        DateTimeOffset end = Given.Now.AddDays(remainingDays);
+        var certificate = new ObservedCertificate("consul-0", end) { NotBefore = end.AddDays(-lifetimeDays) };
+        ConsulPetSetState state = Given.Healthy().ToState([], [certificate]);
+
+        FrameLine line = Assert.Single(new WatchFrame([state], null).Render(120, 30), static line =>
+            line.Text.Contains("Certificate", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(isMarked, line.Style == LineStyle.Bad);
     }
 
     [Fact]
