@@ -12,8 +12,8 @@ namespace ConsulPets.Engine.Creation;
 /// <summary>The volumes that an earlier set left under the name of a new one.</summary>
 internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecification specification)
 {
-    /// <summary>Whether the servers get no ACLs although the user did not ask for that.</summary>
-    public bool LacksAclsByDefault { get; init; }
+    /// <summary>Whether the Secret of the earlier set, and not the user, decides if the servers get ACLs.</summary>
+    public bool InheritsAcls { get; init; }
 
     /// <summary>Returns the names of the volumes, and of those that Kubernetes is deleting.</summary>
     /// <exception cref="ConsulPetsException">
@@ -105,11 +105,11 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             );
         }
 
-        if (LacksAclsByDefault && dataVersions is { HasAcls: true })
+        if (InheritsAcls && !isRunning && !options.IsPreview)
         {
-            throw DefaultProtections
-                .RefuseVolumesWithAcls(specification.Name)
-                .ToException($"{specification.Namespace}/{specification.Name}");
+            DefaultProtections
+                .CheckInheritedAcls(specification.Name, specification.Security, dataVersions?.HasAcls)
+                ?.Throw($"{specification.Namespace}/{specification.Name}");
         }
 
         (string? image, RolloutFinding finding) = StoppedData.ChooseImageForVolumes(

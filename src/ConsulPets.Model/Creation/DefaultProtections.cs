@@ -26,13 +26,33 @@ internal static class DefaultProtections
         return current ?? PetSetSecurity.All;
     }
 
-    /// <summary>Returns the refusal for volumes with ACLs whose earlier set left no Secret with a token.</summary>
-    public static PlanRefusal RefuseVolumesWithAcls(string setName) =>
-        new(
-            ErrorId.LeftoverVolumes,
-            $"The volumes of the earlier set '{setName}' were written with ACLs, but no Secret has its tokens. "
-                + "Without ACLs, every Pod could read and change the data.",
-            "Restore the Secrets of the earlier set, and run this command again. To start the servers with new "
-                + "Secrets, add -Secure or -Acl. To start them without ACLs, add -Insecure."
-        );
+    /// <summary>Refuses to adopt volumes if that can turn ACLs off or on without the user's choice.</summary>
+    /// <param name="security">The protections that the Secret of the earlier set shows. None without a Secret.</param>
+    /// <param name="dataHasAcls">Null if the volumes are empty or cannot be read.</param>
+    public static PlanRefusal? CheckInheritedAcls(string setName, PetSetSecurity security, bool? dataHasAcls)
+    {
+        const string Exposure = "Without ACLs, every Pod could read and change the data.";
+        const string Choice = "To start the servers with ACLs, add -Secure or -Acl. To start them open, add -Insecure.";
+        string volumes = $"The volumes of the earlier set '{setName}'";
+        return dataHasAcls switch
+        {
+            true when !security.Acl => new PlanRefusal(
+                ErrorId.LeftoverVolumes,
+                $"{volumes} were written with ACLs, but no Secret has its tokens. {Exposure}",
+                $"If you have the Secrets of the earlier set, restore them, and run this command again. {Choice}"
+            ),
+            false when security.Acl => new PlanRefusal(
+                ErrorId.LeftoverVolumes,
+                $"{volumes} were written without ACLs, but a Secret of that name has tokens. "
+                    + "With ACLs, clients without a token would lose access.",
+                Choice
+            ),
+            null when !security.HasAnyFeature => new PlanRefusal(
+                ErrorId.LeftoverVolumes,
+                $"{volumes} are empty or cannot be read, and no Secret shows its protections. {Exposure}",
+                Choice
+            ),
+            _ => null,
+        };
+    }
 }

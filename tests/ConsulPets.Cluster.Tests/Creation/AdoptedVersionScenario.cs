@@ -59,4 +59,42 @@ public sealed class AdoptedVersionScenario
         shell.Bootstrap("consul", $"{Adopt} -Secure");
         Assert.Equal("x", shell.One("Get-ConsulKey story consul @kube").Text("Value"));
     }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Empty_volumes_do_not_make_a_new_set_open(ClusterKind cluster)
+    {
+        const string Adopt = "New-ConsulPetSet consul @kube -Image $image -Replicas 1 -AdoptVolumes";
+        using var ns = new TestNamespace(cluster, "empty-claim");
+        using Shell shell = ns.OperatorShell();
+        SetMode.UseModuleDefault(shell);
+        ns.Api.Create(
+            """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: { name: data-consul-0 }
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+            """
+        );
+
+        Assert.Equal("LeftoverVolumes", shell.Run(Adopt).ErrorId);
+        Assert.Empty(ns.Api.Names("statefulsets"));
+        shell.Ok($"{Adopt} -Secure -Wait");
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Secrets_of_an_older_set_do_not_lock_out_the_clients_of_an_open_one(ClusterKind cluster)
+    {
+        const string Adopt = "New-ConsulPetSet consul @kube -Image $image -Replicas 1 -AdoptVolumes";
+        using var ns = new TestNamespace(cluster, "old-secrets");
+        using Shell shell = ns.OperatorShell();
+        SetMode.UseModuleDefault(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        ns.Api.Delete("persistentvolumeclaims", "data-consul-0");
+        shell.Bootstrap("consul", $"-Replicas 1 -Insecure {ShortTimers}");
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+
+        Assert.Equal("LeftoverVolumes", shell.Run(Adopt).ErrorId);
+        shell.Ok($"{Adopt} -Insecure");
+    }
 }

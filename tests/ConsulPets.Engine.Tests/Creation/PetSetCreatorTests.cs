@@ -8,6 +8,7 @@ public class PetSetCreatorTests : FakeClusterTest
 {
     private static readonly SpecifiedSettings WithImage = new()
     {
+        ChoosesProtections = true,
         Template = new() { Image = "hashicorp/consul:1.21.4" },
     };
     private static readonly PetSetSpecification Fresh = new() { Name = "fresh", Namespace = "default" };

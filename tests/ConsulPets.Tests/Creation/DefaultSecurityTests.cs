@@ -13,6 +13,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("-AdoptVolumes", "gossip tls acl agents")]
     [InlineData("-Insecure:$false", "gossip tls acl agents")]
     [InlineData("-ServerConfig @{ retry_join = @('other.default.svc') }", "gossip tls acl agents")]
+    [InlineData("-ServerConfig @{ retry_join = @('other-0.other', 'other-1.other.default') }", "gossip tls acl agents")]
     [InlineData("-ServerConfig @{ connect = @{ enabled = $false } }", "gossip tls acl")]
     [InlineData("-ServerConfig @{ auto_encrypt = @{ allow_tls = $false } }", "gossip tls acl")]
     [InlineData("-ServerConfig @{ acl = @{ default_policy = 'allow' } }", "gossip tls")]
@@ -46,6 +47,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("-Insecure -CACertificate ca.pem -CAKey ca.key", "InvalidArgument")]
     [InlineData("-ServerConfig @{ retry_join = @('consul') }", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join = @('other.east.svc') } -Tls:$false", "PrimarySecretsRequired")]
+    [InlineData("-ServerConfig @{ retry_join = @('other-0.other.east.svc') }", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join_wan = @('east') }", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ primary_datacenter = 'east' }", "PrimarySecretsRequired")]
     public void Unclear_choice_is_refused_before_anything_is_created(string parameters, string errorId)
@@ -77,7 +79,6 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("-Insecure", "")]
     [InlineData("-GossipEncryption", "gossip")]
     [InlineData("-Tls -Acl", "tls acl agents")]
     [InlineData("-Secure", "gossip tls acl agents")]
@@ -94,6 +95,18 @@ public sealed class DefaultSecurityTests : FakeShellTest
         Assert.Equal(expected, ReadProtections("consul"));
     }
 
+    // The fake cluster runs no Pod that could read a volume.
+    [Fact]
+    public void Unread_volumes_without_a_Secret_are_not_opened()
+    {
+        Set.RecreatesPods = false;
+        RemoveServers();
+
+        ShellResult result = Shell.Run("New-ConsulPetSet consul -Image consul:1.22.7 -AdoptVolumes -Force @kube");
+
+        Assert.Equal("LeftoverVolumes", result.ErrorId);
+    }
+
     [Fact]
     public void Open_set_deletes_the_Secrets_of_the_volumes_that_it_purges()
     {
@@ -103,8 +116,10 @@ public sealed class DefaultSecurityTests : FakeShellTest
         Shell.Ok($"{Create} -AdoptVolumes -Secure");
         RemoveServers();
 
-        Shell.Ok($"{Create} -PurgeVolumes -Insecure");
+        Shell.Host.Answer = 0;
+        Shell.Ok("New-ConsulPetSet consul -PurgeVolumes -Insecure @kube");
 
+        Assert.Contains("consul-token", Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
         Assert.Null(FindData("secrets", "consul-server-secrets"));
     }
 

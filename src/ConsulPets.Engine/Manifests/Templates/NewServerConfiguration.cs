@@ -180,7 +180,9 @@ internal static class NewServerConfiguration
     private static bool IsOwnService(string address, PetSetSpecification specification)
     {
         string[] labels = address.Split(':')[0].Split('.');
-        return labels[0] == specification.Name && (labels.Length == 1 || labels[1] == specification.Namespace);
+        bool namesPod = labels.Length > 1 && PodNaming.ParseOrdinal(labels[0], specification.Name) is not null;
+        string[] service = namesPod ? labels[1..] : labels;
+        return service[0] == specification.Name && (service.Length == 1 || service[1] == specification.Namespace);
     }
 
     // Consul refuses a folder for the UI together with the built-in UI.

@@ -406,9 +406,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         return $"{target} exists, but {problem}";
     }
 
-    private static string DescribeDataLoss(CreationPlan plan) =>
-        $" This deletes all data of an earlier pet set in {string.Join(", ", plan.LeftoverClaims)}. "
-        + "It cannot be undone.";
+    private static string DescribeDataLoss(CreationPlan plan)
+    {
+        string claims = string.Join(", ", plan.LeftoverClaims);
+        string? secrets =
+            plan.LeftoverSecrets.Count > 0 ? $", and its Secrets {string.Join(", ", plan.LeftoverSecrets)}" : null;
+        return $" This deletes all data of an earlier pet set in {claims}{secrets}. It cannot be undone.";
+    }
 
     private void Validate(string name, int replicas)
     {
