@@ -197,7 +197,8 @@ internal sealed partial class MeshPodReader
         };
 
     // The name of a ReplicaSet shows its Deployment, so no permission for either is needed.
-    private static MeshWorkload GetWorkload(JsonElement pod)
+    /// <summary>Returns what creates a Pod, or else the Pod itself.</summary>
+    public static MeshWorkload GetWorkload(JsonElement pod)
     {
         JsonElement owner = pod.Owners().FirstOrDefault(static reference => reference.Is("controller"));
         string hash = $"-{pod.Text("metadata", "labels", "pod-template-hash")}";

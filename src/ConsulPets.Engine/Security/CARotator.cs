@@ -27,6 +27,9 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     /// <summary>Whether to stop when all servers trust both CAs.</summary>
     public bool TrustOnly { get; init; }
 
+    /// <inheritdoc cref="CAObservation.ApplicationsReread"/>
+    public bool ApplicationsReread { get; init; }
+
     /// <summary>The last observation with the Pods of the mesh.</summary>
     public CAObservation? LastMeshObservation { get; private set; }
 
@@ -178,6 +181,7 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         {
             IsExpired = previousCA.NotAfter < Cluster.Clock.GetUtcNow(),
             IsUserSupplied = ca is not null,
+            ApplicationsReread = ApplicationsReread,
             Applications = await applications.ReadAsync(set, storedCAs.ForClients, cancellationToken),
         };
         if (rotation is not { NewCAIsIssuer: true })

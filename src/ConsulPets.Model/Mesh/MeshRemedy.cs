@@ -67,12 +67,14 @@ internal static class MeshRemedy
         return ("Set $chart to the chart of the release, and $version to its installed version.", upgrade);
     }
 
-    private static IEnumerable<ShellCommand> CreateRolloutCommands(string verb, IEnumerable<MeshPod> pods)
+    private static IEnumerable<ShellCommand> CreateRolloutCommands(string verb, IEnumerable<MeshPod> pods) =>
+        CreateRolloutCommands(verb, pods.Select(static pod => pod.Workload));
+
+    /// <summary>Returns one command of 'kubectl rollout' for each namespace and kind that it supports.</summary>
+    public static IEnumerable<ShellCommand> CreateRolloutCommands(string verb, IEnumerable<MeshWorkload> workloads)
     {
-        IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload)
-            .Where(static workload => workload.CanRestart)
-            .Distinct();
-        foreach (var group in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind)))
+        IEnumerable<MeshWorkload> supported = workloads.Where(static workload => workload.CanRestart).Distinct();
+        foreach (var group in supported.GroupBy(static workload => (workload.Namespace, workload.Kind)))
         {
             string kind = group.Key.Kind.ToLowerInvariant();
             IEnumerable<ShellCommand> names = group.Select(static workload => ShellCommand.Create($" {workload.Name}"));

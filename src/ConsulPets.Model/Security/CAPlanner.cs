@@ -91,6 +91,9 @@ internal sealed record CAObservation(
     /// <summary>The copies in the Secrets of New-ConsulToken.</summary>
     public IReadOnlyList<ApplicationCA> Applications { get; init; } = [];
 
+    /// <summary>Whether the user vouches that the programs with these copies read them again by themselves.</summary>
+    public bool ApplicationsReread { get; init; }
+
     /// <summary>
     /// The Pods of consul-k8s, with the new CA as the one that they need. Null after that CA has begun to issue
     /// certificates.
@@ -191,11 +194,9 @@ internal static class CAPlanner
 
         if (!rotation.NewCAIsIssuer)
         {
-            DateTimeOffset now = observation.Set.ObservedAt;
-            ApplicationCA? lateCopy = observation.Applications.FirstOrDefault(copy => copy.IsBeingDelivered(now));
-            if (lateCopy is not null && !trustOnly && !observation.IsExpired)
+            if (!trustOnly && !observation.IsExpired && CheckApplications(observation) is { } decision)
             {
-                return new(WaitReason: $"Kubernetes is giving the new CA to the Pods that use {lateCopy.Secret.Path}");
+                return decision;
             }
 
             CARotationStep? nextStep = trustOnly ? null : CARotationStep.Promote;
@@ -218,6 +219,24 @@ internal static class CAPlanner
         return rotation.IsPreviousTrusted
             ? ReloadServers(observation, expectedCAs: null, CARotationStep.Drop)
             : ReloadServers(observation, [rotation.Next], CARotationStep.Complete);
+    }
+
+    // Null if the applications can verify a certificate from the new CA.
+    private static Decision<CARotationStep>? CheckApplications(CAObservation observation)
+    {
+        if (!observation.ApplicationsReread && ApplicationCA.CheckPrepared(observation) is { } refusal)
+        {
+            return refusal;
+        }
+
+        DateTimeOffset now = observation.Set.ObservedAt;
+        if (observation.Applications.FirstOrDefault(copy => copy.IsBeingDelivered(now)) is { } lateCopy)
+        {
+            string reason = $"Kubernetes is giving the new CA to the Pods that use {lateCopy.Secret.Path}";
+            return new Decision<CARotationStep>(WaitReason: reason);
+        }
+
+        return null;
     }
 
     /// <param name="expectedCAs">The subjects that each server must trust. Null if it only has to respond.</param>

@@ -50,7 +50,7 @@ public sealed class TokenPlannerTests
     [InlineData(90, false)]
     public void New_CA_is_on_its_way_to_an_older_Pod_for_90_seconds(int seconds, bool isOnItsWay)
     {
-        var pods = new Dictionary<string, DateTimeOffset?> { ["app-0"] = Given.Now.AddDays(-1) };
+        ApplicationPod[] pods = [new("app-0", Given.Now.AddDays(-1), new("shop", "StatefulSet", "app"))];
         var copy = new ApplicationCA(new("shop", "app") { Written = Given.Now }, CanWrite: true, pods);
 
         Assert.Equal(isOnItsWay, copy.IsBeingDelivered(Given.Now.AddSeconds(seconds)));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ConsulPets.Engine.Mesh;
 using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Security;
@@ -59,12 +60,20 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
     private static Dictionary<string, string?> CreateEntries(string certificates) =>
         new() { [TokenNames.CAEntry] = certificates };
 
+    // A pending Pod has its files as soon as a node has accepted it, and its sidecars can already run.
+    private static bool IsActive(JsonElement pod) =>
+        !pod.IsDeleting()
+        && pod.Find("status", "startTime") is not null
+        && pod.Text("status", "phase") is not ("Succeeded" or "Failed");
+
     // A Pod that takes only the token from the Secret, such as a client agent, does not count.
     private static bool UsesCertificates(JsonElement pod, string secret)
     {
         IEnumerable<string> mountedSecrets =
             from volume in pod.Items("spec", "volumes")
             from source in volume.Items("projected", "sources").DefaultIfEmpty(volume)
+            let entries = source.Items("secret", "items").Select(static item => item.Text("key"))
+            where entries.DefaultIfEmpty(TokenNames.CAEntry).Contains(TokenNames.CAEntry)
             select source.TextOrNull("secret", "secretName") ?? source.Text("secret", "name");
         IEnumerable<string> secretsInVariables =
             from container in pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"))
@@ -74,7 +83,7 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         return mountedSecrets.Concat(secretsInVariables).Contains(secret);
     }
 
-    // The user's own token can lack the permission, but whoever can read the key of the CA can read the set's token.
+    // The user's token can lack the permission, but an account that reads the key of the CA can read the set's token.
     private async Task<Result<AclPolicy[]>> ListPoliciesAsync(
         PetSetObservation set,
         CancellationToken cancellationToken
@@ -145,17 +154,12 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         }
 
         IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot find the Pods that use {secret.Path}", () =>
-            cluster.Api.ListAsync(
-                KubernetesResource.Pods,
-                secret.Namespace,
-                null,
-                "status.phase=Running",
-                cancellationToken
-            )
+            cluster.Api.ListAsync(KubernetesResource.Pods, secret.Namespace, null, null, cancellationToken)
         );
-        Dictionary<string, DateTimeOffset?>? users = pods
-            ?.Where(pod => !pod.IsDeleting() && UsesCertificates(pod, secret.Name))
-            .ToDictionary(static pod => pod.Name(), static pod => pod.Created());
+        ApplicationPod[]? users = pods
+            ?.Where(pod => IsActive(pod) && UsesCertificates(pod, secret.Name))
+            .Select(static pod => new ApplicationPod(pod.Name(), pod.Created(), MeshPodReader.GetWorkload(pod)))
+            .ToArray();
         return new ApplicationCA(secret, canWrite, users);
     }
 }

@@ -1,12 +1,13 @@
+using ConsulPets.Mesh;
+
 namespace ConsulPets.Security;
 
+/// <summary>A Pod that reads the CA certificates from the Secret of an application.</summary>
+internal sealed record ApplicationPod(string Name, DateTimeOffset? Created, MeshWorkload Workload);
+
 /// <summary>The CA certificates in the Secret of an application.</summary>
-/// <param name="Pods">When each Pod that uses them was created. Null if the Pods cannot be read.</param>
-internal sealed record ApplicationCA(
-    TokenSecret Secret,
-    bool CanWrite,
-    IReadOnlyDictionary<string, DateTimeOffset?>? Pods
-)
+/// <param name="Pods">Null if the Pods cannot be read.</param>
+internal sealed record ApplicationCA(TokenSecret Secret, bool CanWrite, IReadOnlyList<ApplicationPod>? Pods)
 {
     /// <summary>Stands for all Secrets if Consul does not list its policies.</summary>
     public static readonly ApplicationCA Unknown = new(new("*", "*"), CanWrite: false, Pods: null);
@@ -23,9 +24,9 @@ internal sealed record ApplicationCA(
     /// <summary>Whether a Pod uses the certificates, or can use them. Most programs read them only once.</summary>
     public bool IsUsed => Pods is not { Count: 0 };
 
-    /// <summary>The Pods that have started with earlier certificates.</summary>
-    public IEnumerable<string> OlderPods =>
-        Pods?.Where(pod => pod.Value < Secret.Written).Select(pod => $"{Secret.Namespace}/{pod.Key}") ?? [];
+    /// <summary>The Pods that can have started with earlier certificates. Both times are whole seconds.</summary>
+    public IEnumerable<ApplicationPod> OlderPods =>
+        Pods?.Where(pod => Secret.Written is not { } written || pod.Created <= written) ?? [];
 
     /// <summary>Returns whether a running Pod can still have the earlier file.</summary>
     public bool IsBeingDelivered(DateTimeOffset now) => OlderPods.Any() && now - Secret.Written < MaxDeliveryTime;
@@ -47,17 +48,77 @@ internal sealed record ApplicationCA(
                 + "and with an account that can write its Secret.";
         }
 
-        string[] GetNames(Func<ApplicationCA, bool> filter) =>
-            [.. observation.Applications.Where(filter).Select(static copy => copy.Secret.Path)];
+        string[] GetNames(Func<ApplicationCA, bool> filter) => GetPaths(observation.Applications.Where(filter));
     }
 
-    /// <summary>Returns the warning for the run that finishes a rotation. Null if all Pods have restarted.</summary>
-    public static string? FindWarning(CAObservation observation)
+    /// <summary>Returns a refusal if a certificate from the new CA can cut off an application.</summary>
+    public static PlanRefusal? CheckPrepared(CAObservation observation)
     {
-        string[] pods = [.. observation.Applications.SelectMany(static copy => copy.OlderPods)];
-        return pods.Length > 0 && observation.Rotation is { IsNextTrusted: true, NewCAIsIssuer: false }
-            ? $"These Pods have started before their Secret got the new CA: {Phrases.List(pods)}. "
-                + "A program that has not read the file again cannot connect until you restart it."
-            : null;
+        const string Force = "If these programs already trust the new CA, as after they reread the file, add -Force.";
+        string set = observation.Set.Workload.Name;
+        ApplicationPod[] pods = [.. observation.Applications.SelectMany(static copy => copy.OlderPods).Distinct()];
+        ApplicationCA[] copies = [.. observation.Applications.Where(static copy => copy.Secret != Unknown.Secret)];
+        string[] outdatedSecrets = GetPaths(copies.Where(static copy => copy is { IsUsed: true, IsCurrent: false }));
+        if (outdatedSecrets.Length > 0)
+        {
+            return Refuse(
+                $"your account cannot put the new CA into these Secrets: {Phrases.List(outdatedSecrets)}",
+                "Run the command with an account that can write these Secrets and list the Pods beside them. "
+            );
+        }
+
+        if (pods.Length > 0)
+        {
+            string[] names = [.. pods.Select(static pod => $"{pod.Workload.Namespace}/{pod.Name}")];
+            return Refuse(
+                $"these Pods started before their Secret got the new CA: {Phrases.List(names)}",
+                SuggestRestarts(pods) + "Then run this command again. "
+            );
+        }
+
+        string[] uncheckedSecrets = GetPaths(copies.Where(static copy => copy.Pods is null));
+        if (uncheckedSecrets.Length > 0)
+        {
+            return Refuse(
+                $"the Pods that use these Secrets cannot be listed: {Phrases.List(uncheckedSecrets)}",
+                "Run the command with an account that can list the Pods in these namespaces. "
+            );
+        }
+
+        return null;
+
+        PlanRefusal Refuse(string reason, Advice remedy) =>
+            new(
+                ErrorId.AgentsNotPrepared,
+                $"The rotation could disconnect applications from '{set}', because {reason}. "
+                    + "The servers still trust both CAs.",
+                remedy + Force
+            );
+    }
+
+    private static string[] GetPaths(IEnumerable<ApplicationCA> copies) =>
+        [.. copies.Select(static copy => copy.Secret.Path)];
+
+    private static Advice SuggestRestarts(ApplicationPod[] pods)
+    {
+        var advice = new Advice(string.Empty);
+        IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload);
+        foreach (ShellCommand command in MeshRemedy.CreateRolloutCommands("restart", workloads))
+        {
+            advice += Advice.Run("To restart the Pods", command) + "\n";
+        }
+
+        // Nothing would create a deleted Pod again, or a Job would run twice.
+        string[] otherPods =
+        [
+            .. pods.Where(static pod => !pod.Workload.CanRestart)
+                .Select(static pod => $"{pod.Workload.Namespace}/{pod.Name}"),
+        ];
+        if (otherPods.Length > 0)
+        {
+            advice += $"Replace {Phrases.List(otherPods)} yourself, because 'kubectl rollout restart' cannot. ";
+        }
+
+        return advice;
     }
 }

@@ -22,6 +22,9 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
     [Parameter]
     public SwitchParameter TrustOnly { get; set; }
 
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
     protected override async Task ProcessAsync()
     {
         PemFile.ValidateCA(CACertificate, CAKey, Resolver.RequirePetSet(PetSet).Name);
@@ -31,6 +34,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         var rotator = new CARotator(WithProgress(cluster, $"Rotating the CA of {target}"), workload, ca)
         {
             TrustOnly = TrustOnly,
+            ApplicationsReread = Force,
         };
         (CAObservation observation, Decision<CARotationStep> decision) = await rotator.PlanAsync(StopToken);
         decision.Refusal?.Throw(target);
@@ -43,8 +47,7 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {DescribePetSet(cluster, workload)}? No server restarts.";
             string plan = TableText.FormatPlan(headline, CAOutline.GetSteps(observation, TrustOnly));
-            string[] warnings = !TrustOnly && ApplicationCA.FindWarning(observation) is { } warning ? [warning] : [];
-            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], warnings))
+            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.GetNotes(observation)], []))
             {
                 return;
             }
