@@ -12,20 +12,6 @@ internal static partial class AclRuleText
         return SimpleRulePattern().Replace(code, ":${access}").Trim();
     }
 
-    /// <summary>Returns the short form of each rule.</summary>
-    public static string[] Split(string rules)
-    {
-        string lines = BlockPattern()
-            .Replace(Shorten(rules), static block => string.Join(' ', SplitLines(block.Value)));
-        return SplitLines(lines);
-    }
-
-    private static string[] SplitLines(string text) =>
-        text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    [GeneratedRegex(@"\{[^{}]*\}", RegexOptions.CultureInvariant)]
-    private static partial Regex BlockPattern();
-
     [GeneratedRegex("""(?<text>"[^"\n]*")|(#|//).*|/\*[\s\S]*?\*/""", RegexOptions.CultureInvariant)]
     private static partial Regex CommentPattern();
 

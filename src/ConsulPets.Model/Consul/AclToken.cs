@@ -44,14 +44,31 @@ internal sealed record AclToken(string AccessorID, string? Description, bool Loc
 /// <summary>The reference of a token to a policy or a role.</summary>
 internal sealed record AclLink(string ID, string Name);
 
-internal sealed record AclIdentity(string? ServiceName, string? NodeName);
+/// <summary>Permissions that can be limited to datacenters.</summary>
+internal abstract record AclGrant
+{
+    /// <summary>Null or empty for all.</summary>
+    public IReadOnlyList<string>? Datacenters { get; init; }
 
-internal sealed record AclTemplate(string TemplateName, AclTemplateVariables? TemplateVariables);
+    /// <summary>The only datacenter of a node identity.</summary>
+    public string? Datacenter { get; init; }
+
+    /// <param name="datacenter">Null if it is unknown.</param>
+    public bool IsValidIn(string? datacenter)
+    {
+        IReadOnlyList<string> datacenters = Datacenter is { Length: > 0 } ? [Datacenter] : Datacenters ?? [];
+        return datacenter is null || datacenters.Count == 0 || datacenters.Contains(datacenter);
+    }
+}
+
+internal sealed record AclIdentity(string? ServiceName, string? NodeName) : AclGrant;
+
+internal sealed record AclTemplate(string TemplateName, AclTemplateVariables? TemplateVariables) : AclGrant;
 
 internal sealed record AclTemplateVariables(string? Name);
 
 /// <param name="Rules">Null in a list of policies.</param>
-internal sealed record AclPolicy(string ID, string Name, string Description, string? Rules)
+internal sealed record AclPolicy(string ID, string Name, string Description, string? Rules) : AclGrant
 {
     /// <summary>The ID of the policy with all permissions.</summary>
     public const string ManagementID = "00000000-0000-0000-0000-000000000001";

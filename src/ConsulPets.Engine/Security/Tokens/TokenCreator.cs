@@ -19,6 +19,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
     /// <exception cref="ConsulPetsException">TokenNotManaged, SecretNotManaged, and others.</exception>
     public async Task<TokenPlan> PlanAsync(CancellationToken cancellationToken)
     {
+        TokenPlanner.CheckRules(request, AclRule.FindBuild(set))?.Throw(request.Name);
         NamedToken existing = await TokenReader.ReadNamedAsync(leader, request.Name, cancellationToken);
         TokenPlanner.CheckPolicy(request, existing)?.Throw(request.Name);
         AclToken? keptToken = TokenPlanner.FindKeptToken(request, existing);

@@ -14,7 +14,7 @@ internal sealed record TokenPlan(TokenRequest Request, NamedToken Existing)
 
     public bool WritesPolicy => Existing.Policy?.Rules != Rules || Existing.Policy.Description != PolicyDescription;
 
-    /// <summary>Whether somebody has given the token more than its policy.</summary>
+    /// <summary>Whether the token has other permissions besides its policy.</summary>
     public bool HasOtherPermissions =>
         KeptToken
             is not (
@@ -32,6 +32,20 @@ internal static class TokenPlanner
 
     // Consul takes the two times of a token at slightly different moments.
     private static readonly TimeSpan LifetimeTolerance = TimeSpan.FromSeconds(1);
+
+    /// <summary>Refuses a rule that Consul would accept and ignore, such as one with a misspelled resource.</summary>
+    public static PlanRefusal? CheckRules(TokenRequest request, ConsulBuild? build)
+    {
+        AclRule? unknownRule = AclRule.Parse(request.Rules ?? string.Empty).Find(rule => !rule.IsKnown(build));
+        return unknownRule is null
+            ? null
+            : new PlanRefusal(
+                ErrorId.InvalidArgument,
+                $"Consul would ignore '{unknownRule.Subject}' in -Rules, so the token would lack that rule.",
+                "Correct the spelling, or remove the rule if this version and edition of Consul do not have it. "
+                    + "A rule looks like this: key_prefix \"shop/\" { policy = \"read\" }"
+            );
+    }
 
     /// <summary>Refuses to take over what others have created, and to change a token that has another job.</summary>
     public static PlanRefusal? CheckPolicy(TokenRequest request, NamedToken existing)
@@ -83,7 +97,7 @@ internal static class TokenPlanner
             : null;
     }
 
-    /// <summary>Refuses the Secret of somebody else, and a name that two applications seem to have chosen.</summary>
+    /// <summary>Refuses the Secret of another tool, and a name that two applications seem to have chosen.</summary>
     public static PlanRefusal? CheckSecrets(
         TokenRequest request,
         NamedToken existing,

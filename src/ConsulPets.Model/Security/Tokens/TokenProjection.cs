@@ -4,9 +4,11 @@ namespace ConsulPets.Security;
 /// <param name="policies">The policies whose rules were read. Others are shown by their names.</param>
 internal sealed class TokenProjection(PetSetObservation set, IEnumerable<AclPolicy> policies)
 {
+    private readonly string? datacenter = set.Consul?.Datacenter;
+
     private readonly Dictionary<string, (AclPolicy Policy, string[] Rules)> policiesById = policies.ToDictionary(
         static policy => policy.ID,
-        static policy => (policy, AclRuleText.Split(policy.Rules ?? string.Empty))
+        policy => (policy, DescribeRules(set, policy))
     );
 
     /// <summary>The Secrets of the servers and of the chart.</summary>
@@ -28,16 +30,33 @@ internal sealed class TokenProjection(PetSetObservation set, IEnumerable<AclPoli
             AuthMethod = token.AuthMethod,
         };
 
+    private static string[] DescribeRules(PetSetObservation set, AclPolicy policy)
+    {
+        if (!policy.IsValidIn(set.Consul?.Datacenter))
+        {
+            return [$"(policy {policy.Name} is for other datacenters)"];
+        }
+
+        ConsulBuild? build = AclRule.FindBuild(set);
+        List<AclRule> rules = AclRule.Parse(policy.Rules ?? string.Empty);
+        string[] knownRules = [.. rules.Where(rule => rule.IsKnown(build)).Select(static rule => rule.ToString())];
+        return knownRules.Length == rules.Count
+            ? knownRules
+            : [.. knownRules, $"(policy {policy.Name} has unknown rules)"];
+    }
+
     private IEnumerable<string> DescribePermissions(AclToken token) =>
         [
             .. token.Policies.SelectMany(DescribePolicy),
             .. token.Roles.Select(static role => $"role {role.Name}"),
-            .. token.ServiceIdentities.Select(static identity => $"service identity {identity.ServiceName}"),
-            .. token.NodeIdentities.Select(static identity => $"node identity {identity.NodeName}"),
-            .. token.TemplatedPolicies.Select(static template =>
-                $"{template.TemplateName} {template.TemplateVariables?.Name}".TrimEnd()
-            ),
+            .. GetValid(token.ServiceIdentities).Select(static identity => $"service identity {identity.ServiceName}"),
+            .. GetValid(token.NodeIdentities).Select(static identity => $"node identity {identity.NodeName}"),
+            .. GetValid(token.TemplatedPolicies)
+                .Select(static template => $"{template.TemplateName} {template.TemplateVariables?.Name}".TrimEnd()),
         ];
+
+    private IEnumerable<T> GetValid<T>(IEnumerable<T> grants)
+        where T : AclGrant => grants.Where(grant => grant.IsValidIn(datacenter));
 
     private string[] DescribePolicy(AclLink link)
     {
