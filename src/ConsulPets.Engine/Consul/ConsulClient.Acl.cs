@@ -239,7 +239,6 @@ internal sealed partial class ConsulClient
         return new DnsSettings(settings.Count("DNSPort"), settings.Text("DNSDomain"))
         {
             HasToken = settings.Find("ACLTokens", "ACLDNSToken") is not null,
-            KeepsTokens = settings.Is("ACLTokens", "EnablePersistence"),
         };
     }
 
@@ -255,7 +254,4 @@ internal sealed record DnsSettings(int Port, string Domain)
 {
     /// <summary>Whether the agent can have a token for DNS alone (Consul 1.17 and later).</summary>
     public bool HasToken { get; init; }
-
-    /// <summary>Whether a token that is set through the API outlives a restart.</summary>
-    public bool KeepsTokens { get; init; }
 }

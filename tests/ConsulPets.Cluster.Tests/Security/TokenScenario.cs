@@ -28,7 +28,6 @@ public sealed class TokenScenario
         );
 
         StartApplication(shop, "first", printed);
-        DateTimeOffset started = DateTimeOffset.UtcNow;
         AssertReadsOnlyItsKeys(shop, "first");
 
         // The operator has no rights in the namespace of the application.
@@ -36,19 +35,79 @@ public sealed class TokenScenario
         Assert.Equal("CAHasClients", unreachable.ErrorId);
         Assert.Contains($"{shop.Name}/consul-shop", $"{unreachable.Errors[0]}", StringComparison.Ordinal);
         Assert.Equal("CAHasClients", shell.Run("Update-ConsulCA consul @kube").ErrorId);
-        Wait.Until(() => DateTimeOffset.UtcNow - started > TimeSpan.FromSeconds(1), "the Pod does not age");
         Assert.Matches("(?s)restart the Pods.*/consul-shop", shell.Show("Update-ConsulCA consul @kube -TrustOnly"));
-        Assert.Contains(
-            "/first. A program",
-            shell.Show("Update-ConsulCA consul @kube -WhatIf"),
-            StringComparison.Ordinal
-        );
+        ShellResult early = shell.Run("Update-ConsulCA consul @kube");
+        Assert.Equal("AgentsNotPrepared", early.ErrorId);
+        Assert.Contains($"{shop.Name}/first", $"{early.Errors[0]}", StringComparison.Ordinal);
+        Assert.Equal("AgentsNotPrepared", operatorShell.Run("Update-ConsulCA consul @kube").ErrorId);
+        AssertReadsOnlyItsKeys(shop, "first");
+
         shop.Api.Delete("pods", "first");
         StartApplication(shop, "second", printed);
         shell.Ok("Update-ConsulCA consul @kube");
 
         AssertReadsOnlyItsKeys(shop, "second");
         Assert.Equal(ns.Api.Secret("consul-ca", "ca.crt").Trim(), shop.Api.Secret("consul-shop", "ca.crt").Trim());
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Rotation_of_the_CA_continues_after_the_restart_that_it_names_or_with_Force(ClusterKind cluster)
+    {
+        const string Rotate = "Update-ConsulCA consul @kube";
+        using var ns = new TestNamespace(cluster, "ca-users");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok($"New-ConsulToken shop @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
+        StartDeployment(ns, "shop", "ca.crt");
+        StartDeployment(ns, "token-only", TokenEntry);
+        shell.Ok($"{Rotate} -TrustOnly");
+
+        ShellResult early = shell.Run($"{Rotate} -WhatIf");
+
+        Assert.Equal("AgentsNotPrepared", early.ErrorId);
+        Assert.DoesNotContain("token-only", $"{early.Errors[0]}", StringComparison.Ordinal);
+        shell.Ok($"{Rotate} -WhatIf -Force");
+        string restart = $"rollout restart deployment shop --namespace {ns.Name}";
+        Assert.Contains(restart, early.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        new Kubectl(ns).Run(restart);
+        new Kubectl(ns).Run("rollout status deployment shop --timeout 2m");
+        shell.Ok(Rotate);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Rule_that_Consul_ignores_is_refused_and_never_shown_as_a_permission(ClusterKind cluster)
+    {
+        const string Valid = """service "web" { policy = "read" }""";
+        string[] ignoredRules =
+        [
+            """keyprefix "shop/" { policy = "write" }""",
+            """service "db" { policy = "read" intention = "write" }""",
+            """{ "keys": { "shop/a": { "policy": "write" } } }""",
+            """namespace "team" { key_prefix "" { policy = "write" } }""",
+        ];
+        using var ns = new TestNamespace(cluster, "ignored");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        ns.CreateAclToken("typo", $"{Valid} {ignoredRules[0]}");
+        ns.Api.PutConsul("consul-0", "acl/policy", """{"Name":"far","Rules":"acl=\"write\"","Datacenters":["dc2"]}""");
+        ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"far"}]}""");
+        const string Identity = """{"ServiceIdentities":[{"ServiceName":"writer","Datacenters":["dc2"]}]}""";
+        ns.Api.PutConsul("consul-0", "acl/token", Identity);
+
+        string[] allowed = [.. shell.Ok("(Get-ConsulToken @kube).Allows").Output.Select(static rule => $"{rule}")];
+
+        Assert.Multiple(
+            () => Assert.Contains("service \"web\":read", allowed),
+            () => Assert.DoesNotMatch("write", string.Join('\n', allowed)),
+            () =>
+                Assert.All(ignoredRules, rules =>
+                    Assert.Equal("InvalidArgument", shell.Run($"New-ConsulToken app @kube -Rules '{rules}'").ErrorId)
+                )
+        );
+        const string Json = """{ "key_prefix": { "shop/": { "policy": "read" } } }""";
+        PSObject token = shell.One($"New-ConsulToken app @kube -Rules '{Json}'");
+        Assert.Equal("key_prefix \"shop/\":read", token.Text("Allows"));
+        Assert.Equal(404, Status(ns, "kv/shop/a", GetSecret(token)));
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -248,22 +307,59 @@ public sealed class TokenScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
-    public void Servers_of_the_chart_answer_DNS_and_only_an_old_Consul_needs_a_question(ClusterKind cluster)
+    public void Servers_of_the_chart_answer_DNS_after_a_question_and_also_on_a_new_volume(ClusterKind cluster)
     {
+        const string Command = "New-ConsulToken dns @kube -For Dns";
         using var ns = new TestNamespace(cluster, "dnschart");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
-        bool hasDnsToken = ns
-            .Api.GetConsul(HelmRelease.Servers[0], "agent/self")
-            .GetRawText()
-            .Contains("ACLDNSToken", StringComparison.Ordinal);
 
-        shell.One("New-ConsulToken dns @kube -For Dns");
+        shell.One(Command);
+        int questionCount = shell.Host.Questions.Count;
+        shell.Ok($"Reset-ConsulPet {HelmRelease.Servers[1]} @kube -Confirm:$false");
 
-        Assert.Equal(hasDnsToken ? 0 : 1, shell.Host.Questions.Count);
+        Assert.Contains("already answer", shell.Show($"{Command} -WhatIf"), StringComparison.Ordinal);
         Assert.Contains("consul.service.consul", LookUp(ns, HelmRelease.Servers[1]), StringComparison.Ordinal);
+        Assert.Equal(1, questionCount);
         shell.Ok("Remove-ConsulToken dns @kube");
         Assert.Equal(string.Empty, shell.One("Get-ConsulToken 'Anonymous Token' @kube").Text("Allows"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
+    public void Catalog_stays_closed_if_the_anonymous_token_does_not_make_DNS_answer(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "dnsdefault");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: true).Install(shell);
+        string token = GetSecret(shell.One("New-ConsulToken other @kube -ReadKey other"));
+        ns.Api.PutConsul(HelmRelease.Servers[0], "agent/token/default", $$"""{"Token":"{{token}}"}""");
+
+        Assert.NotNull(shell.Run("New-ConsulToken dns @kube -For Dns").ErrorId);
+
+        Assert.Equal(string.Empty, shell.One("Get-ConsulToken 'Anonymous Token' @kube").Text("Allows"));
+    }
+
+    private static void StartDeployment(TestNamespace ns, string name, string entry)
+    {
+        string manifest = $$"""
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: { name: {{name}} }
+            spec:
+              selector: { matchLabels: { app: {{name}} } }
+              template:
+                metadata: { labels: { app: {{name}} } }
+                spec:
+                  terminationGracePeriodSeconds: 0
+                  volumes: [{ name: files, secret: { secretName: consul-shop, items: [{ key: {{entry}}, path: a }] } }]
+                  containers:
+                    - name: app
+                      image: {{ns.Cluster.ConsulImage}}
+                      command: [sleep, '600']
+                      volumeMounts: [{ name: files, mountPath: /files }]
+            """;
+        new Kubectl(ns).Run("create -f -", manifest);
+        new Kubectl(ns).Run($"rollout status deployment {name} --timeout 2m");
     }
 
     private static string GetSecret(PSObject token) =>

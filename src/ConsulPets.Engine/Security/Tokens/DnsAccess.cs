@@ -43,49 +43,34 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
         return answers.All(static isAnswered => isAnswered);
     }
 
+    /// <summary>Returns a method that also works after a server has got a new volume.</summary>
     public async Task<DnsMethod> ChooseMethodAsync(CancellationToken cancellationToken)
     {
-        if (!settings.HasToken)
+        if (!settings.HasToken || !HasOwnSettings)
         {
             return DnsMethod.Anonymous;
         }
 
-        if (HasOwnSettings)
-        {
-            await SettingsSecret.CheckManagerAsync(cancellationToken);
-            return DnsMethod.Settings;
-        }
-
-        return settings.KeepsTokens ? DnsMethod.Volumes : DnsMethod.Anonymous;
+        await SettingsSecret.CheckManagerAsync(cancellationToken);
+        return DnsMethod.Settings;
     }
 
     /// <summary>Returns after each running server has answered a query.</summary>
     public async Task EnableAsync(
         DnsMethod method,
-        string policyName,
+        string tokenName,
         string secret,
         CancellationToken cancellationToken
     )
     {
         if (method == DnsMethod.Anonymous)
         {
-            ConsulClient agent = cluster.Agent(set);
-            AclPolicy? policy = await agent.FindPolicyAsync(policyName, cancellationToken);
-            await agent.ChangeAnonymousPoliciesAsync(ids => ids.Union([policy!.ID]), cancellationToken);
-            cluster.OnWritten?.Invoke($"AnonymousToken {workload.Name}");
-        }
-        else
-        {
-            await SetTokenAsync(secret, cancellationToken);
+            await WidenAnonymousTokenAsync(tokenName, cancellationToken);
+            return;
         }
 
-        await servers.WaitForEachAsync(
-            servers.GetRunningServers(),
-            pod => AskAsync(pod, cancellationToken),
-            "answers no DNS query",
-            UnknownToken.MaxReplicationDelay,
-            cancellationToken
-        );
+        await SetTokenAsync(secret, cancellationToken);
+        await WaitForAnswersAsync(cancellationToken);
     }
 
     /// <summary>Stores the token for new servers first, and then gives it to those that run.</summary>
@@ -117,6 +102,40 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
             cluster.OnWritten?.Invoke($"DnsToken {pod.Name}");
         }
     }
+
+    private async Task WidenAnonymousTokenAsync(string tokenName, CancellationToken cancellationToken)
+    {
+        ConsulClient agent = cluster.Agent(workload, ReadOrder.PreferLeader(set));
+        NamedToken before = await TokenReader.ReadNamedAsync(agent, tokenName, cancellationToken);
+        string[] policyIds = [before.Policy!.ID];
+        await agent.ChangeAnonymousPoliciesAsync(ids => ids.Union(policyIds), cancellationToken);
+        cluster.OnWritten?.Invoke($"AnonymousToken {workload.Name}");
+        try
+        {
+            await WaitForAnswersAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.WaitTimedOut && !before.IsAnonymous)
+        {
+            await agent.ChangeAnonymousPoliciesAsync(ids => ids.Except(policyIds), cancellationToken);
+            throw new ConsulPetsException(
+                exception.ErrorId,
+                $"{exception.Message} The command has removed the policy from the anonymous token again.",
+                "Check whether the server has the setting 'acl.tokens.dns' or 'acl.tokens.default'. "
+                    + $"DNS then uses that token, so add the policy '{before.Policy.Name}' to it.",
+                workload.FullName,
+                exception
+            );
+        }
+    }
+
+    private Task WaitForAnswersAsync(CancellationToken cancellationToken) =>
+        servers.WaitForEachAsync(
+            servers.GetRunningServers(),
+            pod => AskAsync(pod, cancellationToken),
+            "answers no DNS query",
+            UnknownToken.MaxReplicationDelay,
+            cancellationToken
+        );
 
     private Task<bool> AskAsync(ObservedPod pod, CancellationToken cancellationToken) =>
         DnsQuery.IsAnsweredAsync(cluster, workload, pod, settings, cancellationToken);

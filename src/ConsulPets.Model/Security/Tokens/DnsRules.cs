@@ -6,9 +6,6 @@ internal enum DnsMethod
     /// <summary>Consul's DNS token, in the Secret with the settings of the servers.</summary>
     Settings,
 
-    /// <summary>Consul's DNS token, on the volume of each server, because another tool owns the settings.</summary>
-    Volumes,
-
     /// <summary>The anonymous token, which HTTP requests without a token use too.</summary>
     Anonymous,
 }
@@ -17,7 +14,8 @@ internal enum DnsMethod
 internal static class DnsRules
 {
     public const string AnonymousQuestion =
-        "These servers cannot keep a token for DNS alone. Let the anonymous token read all nodes and services? "
+        "The command cannot store a token for DNS alone, because Consul is older than 1.17 or another tool owns its "
+        + "settings. Let the anonymous token read all nodes and services instead? "
         + "Everyone who can reach the HTTP API can then list them too.";
 
     public static ConsulPetStep GetStep(DnsMethod method, ObservedWorkload workload) =>
@@ -28,13 +26,8 @@ internal static class DnsRules
     public static string DescribeResult(DnsMethod method, ObservedWorkload workload)
     {
         string result = $"The servers of {workload.FullName} answer DNS queries.";
-        string source = workload.IsFromChart ? "set the chart's value dns.enabled=true" : "set 'acl.tokens.dns'";
-        return method switch
-        {
-            DnsMethod.Anonymous => $"{result} HTTP requests without a token can list the nodes and services too.",
-            DnsMethod.Volumes => $"{result} Each server has the token on its volume. "
-                + $"Run the command again after a server gets a new volume, or {source}.",
-            _ => result,
-        };
+        return method == DnsMethod.Anonymous
+            ? $"{result} HTTP requests without a token can list the nodes and services too."
+            : result;
     }
 }

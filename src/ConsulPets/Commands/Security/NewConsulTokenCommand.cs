@@ -138,7 +138,7 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         async Task EnableAsync()
         {
             (token, string secret) = await creator.RunAsync(plan, StopToken);
-            await dns.EnableAsync(method, TokenNames.GetPolicyName(Name), secret, StopToken);
+            await dns.EnableAsync(method, Name, secret, StopToken);
         }
     }
 
