@@ -189,7 +189,11 @@ public sealed class SecureScenario
                 - -c
                 - |
                   export CONSUL_HTTP_ADDR=https://consul-client:8501 CONSUL_CACERT=/ca/ca.crt
-                  until consul kv get shop/password 2>&1 | grep -e 403 -e private; do sleep 1; done
+                  attempts=0
+                  until consul kv get shop/password 2>&1 | grep -e 403 -e private; do
+                    [ $((attempts += 1)) -lt 120 ] || exit 1
+                    sleep 1
+                  done
                   consul kv get -recurse
                   consul catalog services
                   consul catalog nodes
@@ -223,7 +227,10 @@ public sealed class SecureScenario
                 env:
                 - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
                 - { name: CONSUL_HTTP_TOKEN, valueFrom: { secretKeyRef: { name: consul-token, key: token } } }
-                readinessProbe: { exec: { command: [consul, kv, get, shop/password] }, periodSeconds: 1, timeoutSeconds: 10 }
+                readinessProbe:
+                  exec: { command: [consul, kv, get, shop/password] }
+                  periodSeconds: 1
+                  timeoutSeconds: 10
                 command:
                 - /bin/sh
                 - -ec

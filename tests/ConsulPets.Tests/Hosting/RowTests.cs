@@ -58,8 +58,10 @@ public sealed class RowTests : FakeShellTest
     {
         ShellResult result = Shell.Ok(
             """
-            [pscustomobject]@{ Name = 'east'; Replicas = '5.0 '; Datacenter = 'orient'; Image = 'consul:1.9.1'; Tls = 'TRUE'; Size = '1Gi' },
-            [pscustomobject]@{ Name = 'west'; Replicas = ''; Tls = 'False' }, 'north' | New-ConsulPetSet -Image consul:1.9.2 -Secure:$false @kube -WhatIf
+            [pscustomobject]@{ Name = 'east'; Replicas = '5.0 '; Datacenter = 'orient'; Image = 'consul:1.9.1'
+                Tls = 'TRUE'; Size = '1Gi' },
+            [pscustomobject]@{ Name = 'west'; Replicas = ''; Tls = 'False' }, 'north' |
+                New-ConsulPetSet -Image consul:1.9.2 -Secure:$false @kube -WhatIf
             """
         );
         Assert.Matches("(?s)east, 5 servers, consul:1.9.2.*west, 3 servers.*north, 3 servers", Shell.Host.Screen);

@@ -151,7 +151,8 @@ public sealed class KeyEditCommandTests : FakeShellTest
 
         string[] output = FreshProcess.Run(
             $"Import-Module '{Repository.Manifest}'; "
-                + $"try {{ {Rows} | Set-ConsulKey -KubeConfig '{Server.KubeConfig}' -ErrorAction Stop }} catch {{ \"$_\" }}",
+                + $"try {{ {Rows} | Set-ConsulKey -KubeConfig '{Server.KubeConfig}' -ErrorAction Stop }} "
+                + "catch { \"$_\" }",
             environment: ("DOTNET_GCHeapHardLimit", "0x18000000")
         );
 

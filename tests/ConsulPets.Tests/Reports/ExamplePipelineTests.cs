@@ -4,10 +4,17 @@ namespace ConsulPets.Tests.Reports;
 public sealed class ExamplePipelineTests
 {
     [Fact]
-    public void Azure_pipelines_for_servers_do_not_run_for_pull_requests_or_other_branches() =>
-        Assert.All(["deploy.yml", "nightly.yml", "upgrade.yml"], static file =>
+    public void Azure_pipelines_for_servers_do_not_run_for_pull_requests_or_other_branches()
+    {
+        // The pipeline for keys compares in a pull request, and has its own test.
+        IEnumerable<string> files = new DirectoryInfo(Repository.PathOf("docs", "examples", "azure"))
+            .EnumerateFiles()
+            .Select(static file => file.Name)
+            .Except(["keys.yml"]);
+        Assert.All(files, static file =>
             Assert.Matches(@"\ntrigger: (none|\[main\])\npr: none\n", Read("azure", file))
         );
+    }
 
     [Theory]
     [InlineData("azure", @"(?s)stage: import.*condition: [^\n]*'refs/heads/main'")]

@@ -2,7 +2,7 @@ using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Security;
 
-/// <summary>Finds the tokens in the settings of the servers that somebody has replaced or deleted.</summary>
+/// <summary>Finds the tokens in the settings of the servers that were replaced or deleted.</summary>
 internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObservation set)
 {
     /// <returns>Null if the set has no Secret with a token.</returns>

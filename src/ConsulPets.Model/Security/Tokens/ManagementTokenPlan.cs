@@ -51,7 +51,7 @@ internal sealed record ManagementTokenPlan(PetSetObservation Set, IReadOnlyList<
             ? $"Finished the earlier rotation for {Set.Workload.FullName}. Consul refuses the token from before it. "
                 + $"The token in the Secret '{TokenSecret}' has not changed. To replace it too, run the command again."
             : $"Replaced the management token of {Set.Workload.FullName}. Consul refuses the previous one. "
-                + $"Give the new token in the Secret '{TokenSecret}' to whoever has a copy.";
+                + $"Replace each copy with the new token in the Secret '{TokenSecret}'.";
 
     private string TokenSecret => Set.Workload.Credentials.Token!.Name;
 

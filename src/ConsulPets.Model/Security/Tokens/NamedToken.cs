@@ -1,7 +1,7 @@
 namespace ConsulPets.Security;
 
 /// <summary>What exists under the name of a token.</summary>
-/// <param name="Policy">Null if there is none. Somebody else can have created it.</param>
+/// <param name="Policy">Null if there is none. Another tool can have created it.</param>
 /// <param name="LinkedTokens">All tokens with that policy, oldest first.</param>
 internal sealed record NamedToken(string Name, AclPolicy? Policy, IReadOnlyList<AclToken> LinkedTokens)
 {

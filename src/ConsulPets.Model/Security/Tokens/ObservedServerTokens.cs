@@ -6,7 +6,7 @@ internal sealed record ObservedServerTokens
     /// <summary>Whether the replacement of the management token is not complete.</summary>
     public bool IsRotating { get; init; }
 
-    /// <summary>Whether the settings have a management token that somebody has replaced or deleted.</summary>
+    /// <summary>Whether the settings have a management token that was replaced or deleted.</summary>
     public bool CanReviveOtherToken { get; init; }
 
     /// <summary>Whether Consul does not know the token for DNS, as after a restore of older data.</summary>

@@ -69,7 +69,7 @@ internal static class TokenOutline
         };
         if (plan.HasOtherPermissions)
         {
-            lines.Add("Somebody has given it more permissions than its policy has, and it keeps them.");
+            lines.Add("The token has other permissions besides its policy, and keeps them.");
         }
 
         if (request.ReadKeys.Concat(request.WriteKeys).FirstOrDefault(static key => key.EndsWith('*')) is { } pattern)

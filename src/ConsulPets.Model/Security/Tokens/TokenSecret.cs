@@ -1,6 +1,6 @@
 namespace ConsulPets.Security;
 
-/// <summary>The Secret of an application, which can be missing or belong to somebody else.</summary>
+/// <summary>The Secret of an application, which can be missing or belong to another tool.</summary>
 /// <param name="Token">The name of the token.</param>
 internal sealed record TokenSecret(string Namespace, string Token)
 {
