@@ -51,7 +51,7 @@ public sealed class TokenScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
-    public void Rotation_of_the_CA_continues_after_the_restart_that_it_names_or_with_Force(ClusterKind cluster)
+    public void Rotation_of_the_CA_continues_after_the_restart_that_it_names(ClusterKind cluster)
     {
         const string Rotate = "Update-ConsulCA consul @kube";
         using var ns = new TestNamespace(cluster, "ca-users");
@@ -66,12 +66,27 @@ public sealed class TokenScenario
 
         Assert.Equal("AgentsNotPrepared", early.ErrorId);
         Assert.DoesNotContain("token-only", $"{early.Errors[0]}", StringComparison.Ordinal);
-        shell.Ok($"{Rotate} -WhatIf -Force");
         string restart = $"rollout restart deployment shop --namespace {ns.Name}";
         Assert.Contains(restart, early.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         new Kubectl(ns).Run(restart);
         new Kubectl(ns).Run("rollout status deployment shop --timeout 2m");
         shell.Ok(Rotate);
+    }
+
+    // The consul command reads the file each time that it runs.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Force_rotates_the_CA_for_a_program_that_rereads_its_file(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "ca-reread");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("Set-ConsulKey shop/color blue @kube");
+        string printed = shell.Show($"New-ConsulToken shop @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
+        StartApplication(ns, "app", printed);
+
+        shell.Ok("Update-ConsulCA consul @kube -TrustOnly; Update-ConsulCA consul @kube -Force");
+
+        AssertReadsOnlyItsKeys(ns, "app");
     }
 
     [Scenario(ClusterKind.Sandbox)]
