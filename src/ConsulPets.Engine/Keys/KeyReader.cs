@@ -7,17 +7,22 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>Reads live keys in batches from the leader, because a follower can lack the last write.</summary>
 internal sealed class KeyReader(DataSource source)
 {
+    private readonly HashSet<string> repeatedNames = [];
+
     /// <summary>Whether Consul has reported that ACLs hide keys.</summary>
     public bool IsFiltered { get; private set; }
 
     /// <summary>Returns one key. Null if it does not exist.</summary>
     public async Task<KeyEntry?> FindAsync(string name, CancellationToken cancellationToken)
     {
-        List<KeyEntry>? keys = KeyRange.ForKey(name) is { } range
-            ? await ReadRangeAsync(source.Agent, range, cancellationToken)
-            : null;
+        List<KeyEntry>? keys = await FindByUrlAsync(name, cancellationToken);
         return keys is null ? await FindByTransactionAsync(name, cancellationToken) : keys.FirstOrDefault();
     }
+
+    /// <summary>Returns whether Consul rejects a name, which depends on its version.</summary>
+    public async Task<bool> IsRejectedAsync(string name, CancellationToken cancellationToken) =>
+        await FindByUrlAsync(name, cancellationToken) is null
+        && await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken) is null;
 
     /// <summary>Returns the keys that match a pattern, and then fails if ACLs can have hidden one.</summary>
     public async IAsyncEnumerable<KeyEntry> ReadCompletelyAsync(
@@ -25,17 +30,6 @@ internal sealed class KeyReader(DataSource source)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        if (!pattern.HasWildcard)
-        {
-            // Consul denies the request for a single key instead of hiding the key.
-            if (await FindAsync(pattern.Prefix, cancellationToken) is { } onlyKey)
-            {
-                yield return onlyKey;
-            }
-
-            yield break;
-        }
-
         await foreach (KeyEntry key in ReadAllAsync(pattern.Prefix, pattern.Matches, cancellationToken))
         {
             yield return key;
@@ -59,17 +53,7 @@ internal sealed class KeyReader(DataSource source)
         {
             foreach (KeyEntry key in await CompleteAsync(batch, onUnreadable: null, cancellationToken))
             {
-                // Consul returns a byte that is not UTF-8 as U+FFFD, which names another key.
-                if (key.Name.Contains('\uFFFD'))
-                {
-                    throw new ConsulPetsException(
-                        ErrorId.ConsulRequestFailed,
-                        $"The name of the key '{key}' is not UTF-8, so Consul does not return it exactly.",
-                        "Let the program that has written the key rename it, or select other keys.",
-                        key.Name
-                    );
-                }
-
+                await RequireExactNameAsync(key.Name, cancellationToken);
                 yield return key;
             }
         }
@@ -88,7 +72,8 @@ internal sealed class KeyReader(DataSource source)
         {
             try
             {
-                if (await FindByTransactionAsync(name, cancellationToken) is { } key)
+                await RequireExactNameAsync(name, cancellationToken);
+                if (await FindAsync(name, cancellationToken) is { } key)
                 {
                     keys.Add(key);
                 }
@@ -149,6 +134,7 @@ internal sealed class KeyReader(DataSource source)
             names = await ListNamesAsync(scope, string.Empty, cancellationToken) ?? [];
         }
 
+        repeatedNames.UnionWith(names.Where((name, index) => index > 0 && name == names[index - 1]));
         long? maxValueBytes = await source.Agent.ReadMaxValueBytesAsync(cancellationToken);
         var batches = new KeyBatches(names, maxValueBytes ?? KeyEntry.MaxTransactionBytes);
         while (batches.ReadCount < names.Length)
@@ -170,16 +156,13 @@ internal sealed class KeyReader(DataSource source)
 
     /// <summary>Returns a key whose name a URL cannot contain. Null if it does not exist.</summary>
     /// <remarks>A transaction is a PUT, which needs more permissions in Kubernetes than a read.</remarks>
-    public async Task<KeyEntry?> FindByTransactionAsync(string name, CancellationToken cancellationToken)
+    private async Task<KeyEntry?> FindByTransactionAsync(string name, CancellationToken cancellationToken)
     {
         string problem = $"Cannot read the key '{new KeyEntry(name, [])}', because a URL cannot contain its name.";
         Dictionary<string, KeyEntry>? keys;
         try
         {
-            // Consul lists a byte that is not UTF-8 as U+FFFD.
-            keys = name.Contains('\uFFFD')
-                ? null
-                : await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken);
+            keys = await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -200,6 +183,40 @@ internal sealed class KeyReader(DataSource source)
     /// <summary>Returns the keys and the folders that are directly in a folder.</summary>
     public async Task<string[]> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
         await ListNamesAsync(KeyRange.Around(folder), "&separator=/", cancellationToken) ?? [];
+
+    // Null if a URL cannot contain the name, or if Consul rejects it.
+    private async Task<List<KeyEntry>?> FindByUrlAsync(string name, CancellationToken cancellationToken)
+    {
+        // A range distrusts U+FFFD, because it gets its names from a list. Here, that character means itself.
+        if (KeyRange.ForKey(name.Replace('\uFFFD', '_')) is not { } range)
+        {
+            return null;
+        }
+
+        return await ReadRangeAsync(source.Agent, range with { Start = name }, cancellationToken);
+    }
+
+    // Consul lists a byte that is not UTF-8 as U+FFFD, which is also a valid character. A name with such a byte is
+    // either not found under the listed text, or it is listed beside the valid name with the same text.
+    private async Task RequireExactNameAsync(string listedName, CancellationToken cancellationToken)
+    {
+        if (!listedName.Contains('\uFFFD'))
+        {
+            return;
+        }
+
+        if (repeatedNames.Contains(listedName) || await FindAsync(listedName, cancellationToken) is null)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ConsulRequestFailed,
+                $"The name of the key '{new KeyEntry(listedName, [])}' is not UTF-8, "
+                    + "so Consul does not return it exactly.",
+                "Let the program that has written the key rename it. "
+                    + "To read its value, save a snapshot, and use Get-ConsulSnapshotKey.",
+                listedName
+            );
+        }
+    }
 
     // Null if Consul rejects the prefix.
     private async Task<string[]?> ListNamesAsync(KeyRange scope, string options, CancellationToken cancellationToken)
@@ -282,5 +299,5 @@ internal sealed class KeyReader(DataSource source)
 
 /// <summary>The matching keys of one read.</summary>
 /// <param name="Keys">The keys with their values, in no particular order.</param>
-/// <param name="UnreadNames">The other keys, which only <see cref="KeyReader.FindByTransactionAsync"/> reads.</param>
+/// <param name="UnreadNames">The other keys, which only <see cref="KeyReader.FindAsync"/> reads.</param>
 internal sealed record KeyBatch(IReadOnlyList<KeyEntry> Keys, IReadOnlyList<string> UnreadNames);
