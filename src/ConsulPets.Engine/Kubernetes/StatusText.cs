@@ -16,9 +16,12 @@ internal static partial class StatusText
     /// </summary>
     public static string Shorten(string message)
     {
-        string text = QuotedObject().Replace(WithoutScripts(message), "(the request)").TrimStart();
+        string text = WithoutObjects(message);
         return text.Length <= 2 * KeptAtEachEnd ? text : $"{text[..KeptAtEachEnd]} ... {text[^KeptAtEachEnd..]}";
     }
+
+    public static string WithoutObjects(string message) =>
+        QuotedObject().Replace(WithoutScripts(message), "(the request)").TrimStart();
 
     /// <summary>
     /// Returns a message of the kubelet or the container runtime without the shell script of a command, a probe, or a

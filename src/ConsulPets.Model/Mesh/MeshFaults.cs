@@ -204,7 +204,7 @@ internal sealed record MeshFaults(MeshView View)
 
         if (Orphans.Count > 0)
         {
-            yield return "These config entries apply, although this cluster has no custom resource for them: "
+            yield return "These config entries still work, although this cluster has no custom resource for them: "
                 + $"{Phrases.List(Orphans)}. To keep their rules, create the resources again. "
                 + "Deleting an entry ends its rules at once, even if another Kubernetes cluster has its resource.";
         }

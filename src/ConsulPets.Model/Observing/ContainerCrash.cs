@@ -9,6 +9,8 @@ namespace ConsulPets.Observing;
 /// <param name="IsRepeated">Whether the container keeps exiting, which is a fault even while it is ready.</param>
 internal sealed record ContainerCrash(string Container, int Code, int Exits, bool IsRepeated)
 {
+    public const string TooEarly = "That is a fault only if it repeats, so check again in five minutes.";
+
     // A repair ends Consul without an error, and a run of hours can end for a reason outside the Pod.
     private const int MaxOccasionalExits = 3;
 
@@ -48,25 +50,27 @@ internal sealed record ContainerCrash(string Container, int Code, int Exits, boo
 
         int exits = container.Running ? container.Restarts : container.Restarts + 1;
         bool isOccasional = exits <= MaxOccasionalExits;
-        TimeSpan maxRunTime = isOccasional ? MaxRunTime : MaxRunTimeAfterManyExits;
+        bool canBeSlowCrash = !isOccasional && end.Code != 0;
+        TimeSpan maxRunTime = canBeSlowCrash ? MaxRunTimeAfterManyExits : MaxRunTime;
         if (exits <= 0 || (isOccasional && end.Code == 0) || end.RunTime > maxRunTime)
         {
             return null;
         }
 
+        // Short runs since the start of the Pod can be retries, which have ended well once a run outlasts them.
         TimeSpan podAge = end.Finished - container.PodStarted;
         bool isRetry = end.RunTime < MaxRetryTime && podAge <= exits * (end.RunTime + MaxBackOff);
-        TimeSpan minProof = isRetry ? MinProofAfterRetry : MinProofAfterCrash;
+        bool canBeFirstStart = isRetry && podAge < (container.Ready ? MaxFirstStartTime : MaxRetryTime);
         TimeSpan runTime = now - (container.RunningSince ?? now);
-        if (runTime > minProof && runTime > 2 * end.RunTime)
+        bool hasOutlastedExit = runTime > MinProofAfterRetry && runTime > 2 * end.RunTime;
+        if (hasOutlastedExit && (canBeFirstStart || runTime > MinProofAfterCrash))
         {
             return null;
         }
 
         // The count includes the exits from before a reboot.
         bool wasFirstRun = exits == 1 || podAge - end.RunTime < MaxStartDelay;
-        bool canBeFirstStart = isRetry && podAge < (container.Ready ? MaxFirstStartTime : MaxRetryTime);
-        bool isRepeated = isRetry ? exits > 1 && !canBeFirstStart : !wasFirstRun;
+        bool isRepeated = isRetry ? exits > 1 && !canBeFirstStart && !hasOutlastedExit : !wasFirstRun;
         return new ContainerCrash(container.Name, end.Code, exits, isRepeated);
     }
 

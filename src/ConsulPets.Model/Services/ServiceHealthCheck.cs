@@ -34,7 +34,7 @@ internal static class ServiceHealthCheck
         return CheckVerdict.Passed(
             hasChecks
                 ? "All checks pass."
-                : "No check fails, but an instance has no check, so Consul cannot notice its failure."
+                : "No check fails. An instance has no check, which is fine if its owner deregisters it when it fails."
         );
     }
 

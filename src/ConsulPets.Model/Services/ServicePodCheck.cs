@@ -79,7 +79,8 @@ internal static class ServicePodCheck
         string detail = $"{readyCount} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.";
         if (overduePods.Length == 0)
         {
-            return CheckVerdict.Passed(detail);
+            string? reason = readyCount < pods.Length ? " The others are starting, or wait for a node." : null;
+            return CheckVerdict.Passed(detail + reason);
         }
 
         string standbys = Phrases.List([.. overduePods.Select(static pod => $"{pod}")]);

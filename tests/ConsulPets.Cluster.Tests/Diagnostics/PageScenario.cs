@@ -78,6 +78,39 @@ public sealed class PageScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Page_lists_each_instance_of_a_small_service_with_its_origin_and_an_unused_claim(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "page-instances");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Replicas 1");
+        new Kubectl(ns).Run($"run shop --image={TestCluster.MissingImage} --labels=app=shop");
+        ns.Api.Create(
+            """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: { name: old }
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+            """
+        );
+        shell.Ok(
+            """
+            $instance = @{ Node = 'vm'; Address = '192.0.2.1'; Service = @{ Service = 'shop'; Port = 80 } }
+            Invoke-ConsulApi catalog/register consul @kube -Method Put -Body $instance
+            $instance.Node = 'k8s-sync'
+            $instance.Service += @{ Address = '192.0.2.2'; Meta = @{ 'external-k8s-ns' = 'staging' } }
+            Invoke-ConsulApi catalog/register consul @kube -Method Put -Body $instance
+            """
+        );
+
+        string page = $"{shell.One("Get-ConsulDiagnostic consul @kube -Pod shop")}";
+
+        Assert.Matches("shop at 192.0.2.1:80, passing, registered through the API on the node vm", page);
+        Assert.Matches("192.0.2.2:80, passing, registered by catalog sync from the namespace staging", page);
+        Assert.Matches("No Pod uses the claim old", page);
+        Assert.DoesNotMatch("No Pod uses the claim data", page);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Reader_gets_the_facts_of_servers_that_never_start_also_in_a_Deployment(ClusterKind cluster)
     {

@@ -123,7 +123,7 @@ public sealed class ReleaseScenario
               name: consul-connect-injector
               labels: &labels { app: consul, release: consul, component: connect-injector }
             spec:
-              replicas: 0
+              replicas: {{ .Values.injectors }}
               selector: { matchLabels: *labels }
               template:
                 metadata: { labels: *labels }
@@ -133,11 +133,12 @@ public sealed class ReleaseScenario
         using Shell shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
         string components = $"Test-ConsulPetSet consul-server @kube -ns {ns.Name} | Where-Object Name -eq Components";
         var kubectl = new Kubectl(ns);
-        Upgrade(ns, CreateChart(ns, Injector));
+        string chart = CreateChart(ns, Injector);
+        Upgrade(ns, chart, "--set=injectors=0");
         shell.Ok($"Wait-ConsulPetSet consul-server @kube -ns {ns.Name}");
         Assert.Matches("Passed: .*as their manifests specify", $"{shell.One(components)}");
 
-        kubectl.Run("scale deployment consul-connect-injector --replicas=1");
+        Upgrade(ns, chart, "--set=injectors=1");
         kubectl.Run("scale deployment consul-connect-injector --replicas=0");
         Assert.Matches("Warning: .*scaled to zero", $"{shell.One(components)}");
 

@@ -48,7 +48,7 @@ public sealed class SeveralSetsScenario
         Array.ForEach(sets, set => shell.Ok($"Import-ConsulPetSet {set} @kube"));
         Assert.All(shell.Ok("Test-ConsulPetSet @kube | Where-Object Name -eq Budget").Output, static check =>
             Assert.StartsWith(
-                "The disruption budget 'az-a' allows 1 eviction at a time. Before each drain",
+                "The disruption budget 'az-a' allows 1 eviction at a time. That protects one drain. Before each drain",
                 check.Text("Detail"),
                 StringComparison.Ordinal
             )

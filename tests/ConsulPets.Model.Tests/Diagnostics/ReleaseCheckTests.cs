@@ -11,7 +11,7 @@ public sealed class ReleaseCheckTests
     [InlineData("deployed", false, CheckResult.Passed)]
     [InlineData("failed", false, CheckResult.Warning)]
     [InlineData("failed", true, CheckResult.Failed)]
-    [InlineData("uninstalling", false, CheckResult.Warning)]
+    [InlineData("uninstalling", false, CheckResult.Skipped)]
     [InlineData("a new word", false, CheckResult.Warning)]
     [InlineData("pending-upgrade", true, CheckResult.Skipped)]
     public void Only_a_deployed_revision_passes(string status, bool isDeep, CheckResult expected) =>
@@ -82,7 +82,13 @@ public sealed class ReleaseCheckTests
     private static ObservedRelease Release(string status, int minutes = 1, string reason = "It broke") =>
         new(
             "consul",
-            new(new ReleaseRevision(2, status, Given.Now.AddMinutes(-minutes), "helm.v2") { Reason = reason })
+            new(
+                new ReleaseRevision(2, status, Given.Now.AddMinutes(-minutes), "helm.v2")
+                {
+                    Reason = reason,
+                    IsOnlyConsul = true,
+                }
+            )
         );
 
     private static CheckVerdict Evaluate(ObservedRelease release)

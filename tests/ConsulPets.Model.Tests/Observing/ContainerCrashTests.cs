@@ -18,12 +18,13 @@ public sealed class ContainerCrashTests
     [InlineData(1, 150, 150, 60)]
     [InlineData(3, 60, 220, 60)]
     [InlineData(7, 150, 160, 60)]
+    [InlineData(20, 10, 3600, 35)]
     public void First_exit_and_retries_at_the_start_are_not_judged_yet(int exits, int run, int podAge, int uptime) =>
         Assert.False(Find(Restarted(exits, run, podAge, uptime))?.IsRepeated);
 
     [Theory]
     [InlineData(3, 60, 220, 121)]
-    [InlineData(9, 60, 1500, 121)]
+    [InlineData(9, 60, 1500, 601)]
     [InlineData(2, 150, 320, 601)]
     [InlineData(5, Day, 9 * Day, 5)]
     public void Long_run_before_or_after_an_exit_shows_health(int exits, int run, int podAge, int uptime) =>
@@ -54,6 +55,14 @@ public sealed class ContainerCrashTests
         ObservedContainer container = Restarted(exits, 600, Day, 10);
 
         Assert.Equal(isRepeated, Find(container with { End = container.End! with { Code = 0 } })?.IsRepeated);
+    }
+
+    [Fact]
+    public void Exit_without_an_error_after_hours_does_not_count()
+    {
+        ObservedContainer container = Restarted(4, 7200, Day, 10);
+
+        Assert.Null(Find(container with { End = container.End! with { Code = 0 } }));
     }
 
     [Fact]

@@ -151,6 +151,7 @@ public sealed class SharedAgentTests : FakeShellTest
 
     [Theory]
     [InlineData("agent", false, Warning)]
+    [InlineData("agent plain", false, Warning)]
     [InlineData("agent:8500 web", true, Warning)]
     [InlineData("agent:8500 web", false, "Passed")]
     public void Unready_sidecar_takes_a_shared_agent_out_of_its_Service(
@@ -168,7 +169,7 @@ public sealed class SharedAgentTests : FakeShellTest
         Set.Consul.Members.Add(new FakeMember("pool-1", "10.9.0.8", "id1") { Role = "node" });
         Set.Consul.Members.Add(new FakeMember("pool-2", "10.9.0.9", "id2") { Role = "node" });
 
-        Assert.Matches(expected, Check(containers, brokenStatus: UnreadySidecar));
+        Assert.Matches(expected, Check(containers, static pod => SetOwner(pod, "DaemonSet", "pool"), UnreadySidecar));
     }
 
     [Fact]

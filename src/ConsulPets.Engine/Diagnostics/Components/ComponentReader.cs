@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -171,19 +172,33 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
             components[id] = component with
             {
                 Replicas = replicas,
-                IsStoppedByAccident = replicas == 0 && !IsSizeFromManifest(kind, workload),
+                IsStoppedByAccident =
+                    replicas == 0 && !await IsStoppedOnPurposeAsync(kind, workload, cancellationToken),
                 CreationFailure = failure,
                 LastChange = hasListedPods ? workload.LastWriteTime() : null,
             };
         }
     }
 
-    // The tool that applies a Deployment owns its selector. The nodes decide the size of a DaemonSet.
-    private static bool IsSizeFromManifest(string kind, JsonElement workload)
+    // The nodes decide the size of a DaemonSet. The tool that applies a Deployment owns its selector.
+    private async Task<bool> IsStoppedOnPurposeAsync(
+        string kind,
+        JsonElement workload,
+        CancellationToken cancellationToken
+    )
     {
         if (kind == "DaemonSet")
         {
             return workload.Number("status", "observedGeneration") is null;
+        }
+
+        IReadOnlyList<HelmRevision>? revisions = await cluster.ReadOptionalAsync(
+            token => HelmRevision.ListAsync(cluster, set.Workload, HelmRevision.Deployed, token),
+            cancellationToken
+        );
+        if (revisions is [.., var deployed] && deployed.Find(kind, workload.Name()) is { } manifest)
+        {
+            return manifest["spec"]?["replicas"]?.ToString() == "0";
         }
 
         JsonElement[] owners = [.. workload.Items("metadata", "managedFields")];

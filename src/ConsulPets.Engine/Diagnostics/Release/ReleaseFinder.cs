@@ -28,7 +28,7 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
         string detail = PlainText.Sanitize(ReleaseCheck.Evaluate(release, cluster.Clock.GetUtcNow()).Detail);
         return new ConsulPetsException(
             ErrorId.PetSetNotFound,
-            $"Consul in namespace '{namespaceName}' has no servers yet. {detail}",
+            $"Consul in namespace '{namespaceName}' has no servers. {detail}",
             Advice.Run("To see all objects of the release", $"Get-ConsulDiagnostic {servers.Name}"),
             $"{namespaceName}/{servers.Name}"
         );
@@ -65,7 +65,11 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
         {
             ReleaseRevision? newest = revisions?[release].FirstOrDefault();
             bool hasPods = pods.Any(pod => GetRelease(pod) == release);
-            if (newest is null or { Status: "uninstalled" } && !hasPods)
+            bool isInstalled = hasPods || newest is { Status: not "uninstalled" };
+            bool hasServerPods = pods.Any(pod =>
+                GetRelease(pod) == release && ComponentDetector.GetRole(pod) == "server"
+            );
+            if (!isInstalled || hasServerPods || await HasServersAsync(release, cancellationToken))
             {
                 continue;
             }
@@ -73,7 +77,7 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
             JsonElement example = Array.Find(objects, item => GetRelease(item) == release);
             DiagnosticTarget? target = await DescribeServersAsync(release, newest, example, cancellationToken);
             bool isNamed = name is null || name == release || name == target?.Servers.Name;
-            if (target is not null && isNamed && !await HasServersAsync(release, cancellationToken))
+            if (target is not null && isNamed)
             {
                 return target;
             }

@@ -30,7 +30,7 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
         IEnumerable<Entry> wanted = HelmRevision.ReadObjects(newest.Manifest).Select(static item => new Entry(item));
         IEnumerable<Entry> dropped = HelmRevision
             .ReadObjects(earlier?.Manifest ?? string.Empty)
-            .Select(item => new Entry(item, $"only revision {earlier!.Number} has it") { IsDropped = true });
+            .Select(item => new Entry(item, $"only revision {earlier!.Number} has it"));
         Entry[] entries = [.. hooks.Concat(wanted).UnionBy(dropped, static entry => (entry.Kind, entry.Name))];
 
         var objects = new ReleaseObject?[entries.Length];
@@ -65,22 +65,22 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
             return Unread(entry);
         }
 
-        string[] origin = entry.Origin is null ? [] : [entry.Origin];
         if (live is not { } json)
         {
             string absence = resource is null ? "the cluster does not serve this kind" : "does not exist";
-            return entry.IsDropped ? null : new(entry.Kind, entry.Name, [.. origin, absence], IsSettled: false);
+
+            // Helm deletes a hook that has ended, and HashiCorp's chart deletes its Job for ACLs.
+            bool isExpected = entry.Origin is null && entry.Kind != "Job";
+            return isExpected ? new(entry.Kind, entry.Name, [absence], IsSettled: false) : null;
         }
 
         string[] status = [.. new ObjectStatus(entry.Kind, json).Remarks];
         bool isComparable = entry.Origin is null && entry.Kind != "Secret";
         string[] edits = isComparable ? DescribeEdits(resource!, entry, json) : [];
-        return new ReleaseObject(
-            entry.Kind,
-            entry.Name,
-            [.. origin, .. status, .. edits],
-            IsSettled: status.Length == 0
-        )
+        string[] origin = entry.Origin is null ? [] : [entry.Origin];
+        bool isRunningHook = entry.Origin is not null && json.Text("status", "phase") == "Running";
+        bool isSettled = status.Length == 0 && !isRunningHook;
+        return new ReleaseObject(entry.Kind, entry.Name, [.. origin, .. status, .. edits], isSettled)
         {
             LastWrite = json.LastWriteTime(),
         };
@@ -148,8 +148,6 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
     /// <param name="Origin">Null for an ordinary object of the newest revision.</param>
     private sealed record Entry(JsonObject Manifest, string? Origin = null)
     {
-        public bool IsDropped { get; init; }
-
         public string Kind { get; } = $"{Manifest["kind"]}";
 
         public string Name { get; } = Manifest.Name();

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
@@ -17,13 +18,15 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
     {
         var filter = new SecretFilter();
         filter.Learn(SettingReader.Read(string.Empty, revision.Values));
-        foreach (JsonObject secret in revision.FindAll("Secret"))
+        IEnumerable<JsonObject> hookSecrets = revision
+            .Hooks.Where(static hook => hook.Kind == "Secret")
+            .SelectMany(static hook => HelmRevision.ReadObjects(hook.Manifest));
+        foreach (string entry in revision.FindAll("Secret").Concat(hookSecrets).SelectMany(GetEntries))
         {
-            JsonElement json = JsonSerializer.SerializeToElement(secret);
-            json.Map("data").Values.Concat(json.Map("stringData").Values).ToList().ForEach(filter.AddSecret);
+            filter.AddSecret(entry);
         }
 
-        return StatusText.Shorten(filter.Clean(revision.Description));
+        return filter.Clean(StatusText.WithoutObjects(revision.Description));
     }
 
     public async Task<ObservedRelease> ReadAsync(CancellationToken cancellationToken)
@@ -64,8 +67,24 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
             }
 
             content = await HelmRevision.FindAsync(cluster.Api, namespaceName, newest.Secret, token);
-            return content is null ? null : newest with { Reason = GetReason(content) };
+            return content is null
+                ? null
+                : newest with
+                {
+                    Reason = GetReason(content),
+                    IsOnlyConsul = content.ChartVersion is not null,
+                };
         }
+    }
+
+    // Invalid Base64 can be the very reason for the failure.
+    private static IEnumerable<string> GetEntries(JsonObject secret)
+    {
+        JsonElement json = JsonSerializer.SerializeToElement(secret);
+        Dictionary<string, string> data = json.Map("data");
+        IEnumerable<string?> decoded = data.Where(static entry => Base64.IsValid(entry.Value))
+            .Select(entry => SecretData.FindEntry(json, entry.Key));
+        return [.. data.Values, .. decoded.OfType<string>(), .. json.Map("stringData").Values];
     }
 
     private async Task<ObservedComponent?> FindJobAsync(
@@ -84,10 +103,11 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
         );
         IEnumerable<ComponentPod> attempts = pods.Where(IsAttempt).Select(podReader.Read);
 
-        // A hook can wait for another Job, so one with a fault comes first. A working one explains no failure.
+        // A hook can wait for another Job, so one with a fault comes first.
         ObservedComponent[] jobs = [.. ObservedComponent.FromPods(attempts)];
-        ObservedComponent? job = jobs.FirstOrDefault(static job => job.WorkingCount == 0);
-        job ??= hooks.Length > 0 ? jobs.MinBy(static job => job.Role == ObservedComponent.AclJob ? 0 : 1) : null;
+        ObservedComponent? job = jobs.FirstOrDefault(static job => job.WorkingCount == 0)
+            ?? jobs.FirstOrDefault(static job => job.Role == ObservedComponent.AclJob)
+            ?? jobs.FirstOrDefault();
         if (job is not null)
         {
             PodState attempt = job.FindFaultyPod(set.ObservedAt)!;
@@ -100,8 +120,11 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
         {
             Dictionary<string, string> labels = pod.Labels();
             bool isOfHook = hooks.Any(hook => hook.Name == labels["job-name"]);
-            bool isOfRelease = labels.GetValueOrDefault("release") == name && !(pod.Created() < revision?.Created);
-            return isOfHook || isOfRelease;
+            bool isOfRelease = labels.GetValueOrDefault("release") == name && labels.ContainsKey("chart");
+
+            // A hook of HashiCorp's chart waits for the Job that creates the ACL tokens.
+            bool isAwaited = hooks.Length > 0 && labels.GetValueOrDefault("component") == ObservedComponent.AclJob;
+            return isOfHook || (isOfRelease && (isAwaited || revision is null));
         }
     }
 

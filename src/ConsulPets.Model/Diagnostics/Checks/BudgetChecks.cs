@@ -92,7 +92,7 @@ internal static class BudgetChecks
         {
             const string Protection =
                 " It allows no eviction, which is right for fewer than three servers, because each eviction would stop "
-                + "Consul. For a drain, you must delete the Pod yourself.";
+                + "Consul.";
             string effect = allowedEvictions is <= 0 ? Protection : string.Empty;
             return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.{effect}");
         }
@@ -142,8 +142,8 @@ internal static class BudgetChecks
         if (set is not null)
         {
             const string Warning =
-                "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready "
-                + "before its server votes.";
+                "That protects one drain. Before each drain, wait until all servers vote, because the budget counts a "
+                + "Pod that is ready before its server votes.";
             if (set.StartsInOrder)
             {
                 return Warning;
@@ -160,9 +160,7 @@ internal static class BudgetChecks
 
         return subject.Surroundings.ProbeAccess switch
         {
-            ProbeAccess.Unknown =>
-                "Whether a drain can lose quorum is unknown, because this account cannot check that the "
-                    + "readiness probe has the token it needs.",
+            ProbeAccess.Unknown => "Not checked: whether the readiness probe has the token that it needs.",
             _ when !subject.HasLeader => "Before a drain, make sure that Consul has a leader.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",
         };

@@ -60,19 +60,30 @@ internal static class PodChecks
             );
         }
 
-        foreach (ObservedPod pod in pods)
+        return CheckCrashes(subject) ?? CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
+    }
+
+    // One exit is no news, because a repair causes it too.
+    private static CheckVerdict? CheckCrashes(CheckSubject subject)
+    {
+        CheckVerdict? undecided = null;
+        foreach (ObservedPod pod in subject.Observation.Pods)
         {
-            if (FindCrash(pod, subject.Observation.ObservedAt) is { IsRepeated: true } crash)
+            if (FindCrash(pod, subject.Observation.ObservedAt) is not { Exits: > 1 } crash)
             {
-                return CheckVerdict.Warning(
-                    $"{pod.Name} is ready now, but its container '{crash.Container}' {crash.Describe()}.",
-                    SuggestLogs(workload, pod, crash.Container),
-                    pod.Name
-                );
+                continue;
             }
+
+            string detail = $"{pod.Name} is ready now, but its container '{crash.Container}' {crash.Describe()}.";
+            if (crash.IsRepeated)
+            {
+                return CheckVerdict.Warning(detail, SuggestLogs(subject.Workload, pod, crash.Container), pod.Name);
+            }
+
+            undecided = CheckVerdict.Skipped($"{detail} {ContainerCrash.TooEarly}");
         }
 
-        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.");
+        return undecided;
     }
 
     // Like a new Pod, a restart in place starts the count again.

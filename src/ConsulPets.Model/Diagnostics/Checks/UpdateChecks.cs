@@ -276,8 +276,8 @@ internal static class UpdateChecks
         return CheckVerdict.Passed(
             subject.Surroundings.Update.IsOnDelete || subject.Workload.Partition > 0
                 ? detail
-                : $"{detail} Without the update strategy OnDelete, a commit replaces servers without regard to "
-                    + $"Raft. See {GitOpsRules.Runbook}."
+                : $"{detail} Kubernetes rolls out each commit itself, as is usual. To let updates wait for Raft, use "
+                    + $"the update strategy OnDelete. See {GitOpsRules.Runbook}."
         );
     }
 

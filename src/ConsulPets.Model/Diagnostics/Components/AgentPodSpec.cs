@@ -28,9 +28,14 @@ internal sealed record AgentPodSpec(bool IsMain, bool OffersApi, bool OffersHost
 
     public AgentPodPurpose GetPurpose(WorkloadId owner)
     {
-        if (owner.Kind == "DaemonSet" || OffersHostPort || HasService)
+        if (OffersHostPort || HasService)
         {
             return AgentPodPurpose.Agent;
+        }
+
+        if (owner.Kind == "DaemonSet")
+        {
+            return HasApplication ? AgentPodPurpose.Unclear : AgentPodPurpose.Agent;
         }
 
         // An application's agent is often a copy of a shared agent, with the same ports. And a worker without a port

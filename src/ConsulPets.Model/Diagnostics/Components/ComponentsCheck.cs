@@ -56,8 +56,7 @@ internal static class ComponentsCheck
 
         if (faults.Find(ComponentHealth.Restarted) is [var restarted, ..])
         {
-            const string MayRepeat = "That is a fault only if it repeats, so check again in five minutes.";
-            return faults.Describe(restarted, CheckVerdict.Skipped(MayRepeat)) with { Fix = null };
+            return faults.Describe(restarted, CheckVerdict.Skipped(ContainerCrash.TooEarly)) with { Fix = null };
         }
 
         if (faults.Find(ComponentHealth.Starting) is [var starting, ..])

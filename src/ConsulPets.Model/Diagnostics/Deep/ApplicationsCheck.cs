@@ -263,7 +263,7 @@ internal static class ApplicationsCheck
                 apiResults,
                 static result => result.LacksName,
                 static addresses =>
-                    $"The certificate lacks the name of {addresses}, so clients must expect another name."
+                    $"The certificate lacks the name of {addresses}, which is harmless if clients expect another name."
             ),
             DescribeMatches(
                 dnsResults,

@@ -17,6 +17,9 @@ internal sealed record ReleaseRevision(long Number, string Status, DateTimeOffse
     /// <summary>Helm's description, without secrets. Not read for a deployed revision.</summary>
     public string Reason { get; init; } = string.Empty;
 
+    /// <summary>Whether it is from HashiCorp's chart. Another chart can have failed for its own application.</summary>
+    public bool IsOnlyConsul { get; init; }
+
     public bool IsDeployed => Status == "deployed";
 
     public bool IsPending => Status.StartsWith("pending-", StringComparison.Ordinal);

@@ -44,8 +44,13 @@ internal static partial class ReleaseCheck
             return CheckVerdict.Passed($"{subject} is deployed.");
         }
 
+        if (revision.Status == "uninstalling")
+        {
+            return AddJob(CheckVerdict.Skipped($"{subject} is being uninstalled."), release.Job);
+        }
+
         var finding = new CheckVerdict(
-            isDeep ? CheckResult.Failed : CheckResult.Warning,
+            isDeep && revision.IsOnlyConsul ? CheckResult.Failed : CheckResult.Warning,
             string.Empty,
             new Suggestion.Show($"helm history {release.Name}"),
             [release.Name]
@@ -104,12 +109,16 @@ internal static partial class ReleaseCheck
             return AddJob(CheckVerdict.Skipped($"{state} Helm can still be running."), release.Job) with { Fix = null };
         }
 
+        // The objects usually have the values of this revision, and '--reuse-values' would revert them.
         return finding with
         {
             Detail =
-                $"{state} Helm has probably been killed, and refuses each further upgrade. If no Helm is running, "
-                + $"delete the Secret '{revision.Secret}', which loses only the values of that attempt. "
-                + "Avoid 'helm rollback', which can replace servers.",
+                $"{state} Helm was probably killed, and refuses each upgrade. If no Helm is running, save these "
+                + $"values with the suggested command, delete the Secret '{revision.Secret}', "
+                + "and run 'helm upgrade --install' with the saved values.",
+            Fix = new Suggestion.Show(
+                $"helm get values {release.Name} --revision {(int)revision.Number} --output yaml"
+            ),
         };
     }
 
