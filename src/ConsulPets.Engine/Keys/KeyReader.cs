@@ -19,17 +19,52 @@ internal sealed class KeyReader(DataSource source)
         return keys is null ? await FindByTransactionAsync(name, cancellationToken) : keys.FirstOrDefault();
     }
 
-    /// <summary>Returns whether Consul rejects a name, which depends on its version.</summary>
-    public async Task<bool> IsRejectedAsync(string name, CancellationToken cancellationToken) =>
-        await FindByUrlAsync(name, cancellationToken) is null
-        && await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken) is null;
+    /// <summary>Returns whether Consul is known to reject a name, which depends on its version.</summary>
+    public async Task<bool> IsRejectedAsync(string name, CancellationToken cancellationToken)
+    {
+        if (await FindByUrlAsync(name, cancellationToken) is not null)
+        {
+            return false;
+        }
 
-    /// <summary>Returns the keys that match a pattern, and then fails if ACLs can have hidden one.</summary>
+        try
+        {
+            return await source.Agent.ReadKeysAsync([name], source.Scope, cancellationToken) is null;
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.ConsulPermissionDenied)
+        {
+            // A transaction is a PUT, which an account that only reads can be denied.
+            source.Cluster?.OnVerbose?.Invoke($"cannot check the name '{new KeyEntry(name, [])}': {exception.Message}");
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Returns the keys that match a pattern, and then fails if ACLs can have hidden one. A name without a wildcard
+    /// selects that key and the folder of that name, so 'shop' never selects 'shopping/'.
+    /// </summary>
     public async IAsyncEnumerable<KeyEntry> ReadCompletelyAsync(
         KeyPattern pattern,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        if (!pattern.HasWildcard)
+        {
+            string name = pattern.Prefix;
+            string folder = name.EndsWith('/') ? name : $"{name}/";
+            if (name != folder && await FindBesideFolderAsync(name, cancellationToken) is { } namedKey)
+            {
+                yield return namedKey;
+                if (await IsFolderOutOfReachAsync(folder, cancellationToken))
+                {
+                    yield break;
+                }
+            }
+
+            pattern = new KeyPattern($"{KeyPattern.Escape(folder)}*");
+        }
+
         await foreach (KeyEntry key in ReadAllAsync(pattern.Prefix, pattern.Matches, cancellationToken))
         {
             yield return key;
@@ -183,6 +218,38 @@ internal sealed class KeyReader(DataSource source)
     /// <summary>Returns the keys and the folders that are directly in a folder.</summary>
     public async Task<string[]> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
         await ListNamesAsync(KeyRange.Around(folder), "&separator=/", cancellationToken) ?? [];
+
+    // A token for the prefix 'shop/' cannot read the key 'shop'.
+    private async Task<KeyEntry?> FindBesideFolderAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await FindAsync(name, cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied)
+        {
+            Advice advice = $"To select only the keys below this name, specify '{new KeyEntry(name, [])}/'. ";
+            throw new ConsulPetsException(exception.ErrorId, exception.Message, advice + exception.Advice, name);
+        }
+    }
+
+    // Returns whether the token has no permission for a folder, and Consul shows no sign of a key in it.
+    private async Task<bool> IsFolderOutOfReachAsync(string folder, CancellationToken cancellationToken)
+    {
+        Result<KeyEntry> key = await TolerantRead.RunAsync(() => FindAsync(folder, cancellationToken), IsDenied);
+        if (key.Failure is null)
+        {
+            return false;
+        }
+
+        Result<string[]> names = await TolerantRead.RunAsync<string[]>(
+            async () => await ListFolderAsync(folder, cancellationToken),
+            IsDenied
+        );
+        return !IsFiltered && names.IfRead() is null or [];
+
+        static bool IsDenied(ConsulPetsException exception) => exception.ErrorId == ErrorId.ConsulPermissionDenied;
+    }
 
     // Null if a URL cannot contain the name, or if Consul rejects it.
     private async Task<List<KeyEntry>?> FindByUrlAsync(string name, CancellationToken cancellationToken)

@@ -10,6 +10,9 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
     /// <summary>Whether the name is from Consul. A person can type a leading slash that is not part of it.</summary>
     public bool HasExactName { get; init; }
 
+    /// <summary>Whether the name is from an export and has U+FFFD, which can stand for bytes that were lost.</summary>
+    public bool CanBeRenamed { get; init; }
+
     /// <summary>Whether the key is from a row that repeats the header of its table.</summary>
     public bool IsHeader { get; init; }
 
@@ -93,7 +96,7 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
             return KeyState.TooLarge;
         }
 
-        if (state == KeyState.New && !force && !HasExactName && LikelyKeyName.Find(Name) != Name)
+        if (state == KeyState.New && !force && HasMisleadingName())
         {
             return KeyState.Misnamed;
         }
@@ -110,4 +113,6 @@ internal sealed record KeyEdit(string Name, byte[]? Value = null, ulong? Flags =
 
         return Value is null ? KeyState.Unwanted : KeyState.Changed;
     }
+
+    private bool HasMisleadingName() => CanBeRenamed || (!HasExactName && LikelyKeyName.Find(Name) != Name);
 }

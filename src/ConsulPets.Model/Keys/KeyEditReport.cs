@@ -194,6 +194,11 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
     private static string? DescribeName(string name, KeyState state)
     {
         string likelyName = LikelyKeyName.Find(name);
+        if (state == KeyState.Misnamed && name.Contains('\uFFFD'))
+        {
+            return " The name has U+FFFD, which 'consul kv export' writes in place of a byte that is not UTF-8.";
+        }
+
         if (state is not (KeyState.Misnamed or KeyState.Rejected) || likelyName == name)
         {
             return null;

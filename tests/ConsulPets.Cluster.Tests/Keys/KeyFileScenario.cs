@@ -147,18 +147,50 @@ public sealed class KeyFileScenario
     }
 
     [Scenario(ClusterKind.Sandbox)]
-    public void Name_without_a_wildcard_exports_all_keys_that_start_with_it(ClusterKind cluster)
+    public void Plain_name_exports_that_key_and_the_keys_below_it(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "export-prefix");
         using Shell shell = Start(ns, string.Empty);
-        shell.Ok("-split 'other shop shop/a shop2' | Set-ConsulKey -Value x @kube");
+        shell.Ok("-split 'shop/db shop/db/host shop/db-password shopping/a' | Set-ConsulKey -Value x @kube");
 
-        string result = shell.Show("Export-ConsulKey shop $file -Force @kube");
+        Assert.Equal(["shop/db", "shop/db/host"], Export(ns, shell, "shop/db"));
+        Assert.Equal(["shop/db", "shop/db-password", "shop/db/host"], Export(ns, shell, "shop"));
+        Assert.Equal(["shop/db/host"], Export(ns, shell, "shop/db/"));
+        Assert.Equal("KeyNotFound", shell.Run("Export-ConsulKey sho $file -Force @kube").ErrorId);
+    }
 
-        string export = File.ReadAllText(Path.Combine(ns.Folder, "shop.yaml"));
-        JsonElement[] items = JsonSerializer.Deserialize<JsonElement[]>(export)!;
-        Assert.Equal(["shop", "shop/a", "shop2"], items.Select(static item => $"{item.At("key")}"));
-        Assert.Contains("'shop*'", result, StringComparison.Ordinal);
+    [Scenario(ClusterKind.Sandbox)]
+    public void Token_for_one_key_exports_that_key(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "export-one");
+        using Shell shell = Start(ns, string.Empty, "-Acl");
+        shell.Ok("-split 'shop/db shop/db-password shop/web shop/web/a shop/web/b' | Set-ConsulKey -Value x @kube");
+        shell.Set("one", ns.CreateAclToken("one", """key "shop/db" { policy = "read" }"""));
+        const string Rules = """key "shop/web" { policy = "read" } key "shop/web/a" { policy = "read" }""";
+        shell.Set("part", ns.CreateAclToken("part", Rules));
+
+        Assert.Equal(["shop/db"], Export(ns, shell, "shop/db -Token $one"));
+        ShellResult incomplete = shell.Run("Export-ConsulKey shop/web $file -Force -Token $part @kube");
+        Assert.Equal("ConsulResultsFiltered", incomplete.ErrorId);
+        ShellResult denied = shell.Run("Export-ConsulKey shop $file -Force -Token $one @kube");
+        Assert.Contains("'shop/'", denied.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Name_that_an_export_can_have_changed_is_created_only_with_Force(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "renamed-key");
+        using Shell shell = Start(ns, string.Empty);
+        string file = Path.Combine(ns.Folder, "export.json");
+        File.WriteAllText(file, """[{ "key": "shop/caf\ufffd", "flags": 0, "value": "eA==" }]""");
+        shell.Set("file", file);
+
+        AssertBothRefuse(shell, "KeyNotChanged");
+        Assert.Contains("U+FFFD", $"{shell.Run(Import).Errors[0]}", StringComparison.Ordinal);
+
+        shell.Ok($"{Import} -Force");
+        File.WriteAllText(file, """[{ "key": "shop/caf\ufffd", "flags": 0, "value": "eQ==" }]""");
+        Assert.Contains("Wrote 1 key", shell.Show(Import), StringComparison.Ordinal);
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -176,6 +208,7 @@ public sealed class KeyFileScenario
         File.WriteAllText(Path.Combine(ns.Folder, "shop.yaml"), "a: 1\nb: 2");
         shell.Ok("'shop/a', 'shop/old' | Set-ConsulKey -Value x @kube");
         shell.Set("token", ns.CreateAclToken("shop", Rules));
+        shell.Ok($"Export-ConsulKey shop/a '{ns.Folder}/one.json' -Token $token @kube");
 
         Assert.Equal("ConsulPermissionDenied", shell.Run($"{Import} -Token $token -Prune").ErrorId);
         Assert.Equal("ConsulPermissionDenied", shell.Run($"{Compare} -Token $token").ErrorId);
@@ -378,6 +411,13 @@ public sealed class KeyFileScenario
         Assert.Matches("(?s)Added.*shop/db/host.*Removed.*shop/old.*Wrote 1 key.*Deleted 1 key.*Exported 2", output);
         Assert.Matches(@"(?s)context 'prod'.*equal \(2 keys\).*Wrote 0 keys.*differences: 0", output);
         Assert.Matches("keys: shop/Logging/Level shop/db/host shopping/a", output);
+    }
+
+    private static string[] Export(TestNamespace ns, Shell shell, string arguments)
+    {
+        shell.Ok($"Export-ConsulKey {arguments} -Path $file -Force @kube");
+        string export = File.ReadAllText(Path.Combine(ns.Folder, "shop.yaml"));
+        return [.. JsonSerializer.Deserialize<JsonElement[]>(export)!.Select(static item => $"{item.At("key")}")];
     }
 
     private static void AssertBothRefuse(Shell shell, string errorId)

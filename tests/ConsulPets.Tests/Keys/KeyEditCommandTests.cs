@@ -25,6 +25,7 @@ public sealed class KeyEditCommandTests : FakeShellTest
     private readonly Dictionary<string, JsonNode> store = [];
     private Func<FakeCall, int, Task?> onWrite = static (_, _) => null;
     private int writeCount;
+    private bool deniesTransactions;
 
     public override async Task InitializeAsync()
     {
@@ -444,11 +445,35 @@ public sealed class KeyEditCommandTests : FakeShellTest
         Assert.Empty(store);
     }
 
+    [Fact]
+    public void Account_that_only_reads_compares_a_name_that_no_URL_can_contain()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("consulpets-");
+        string file = Path.Combine(folder.FullName, "export.json");
+        File.WriteAllText(file, """[{ "key": "shop/a//b", "flags": 0, "value": "eA==" }]""");
+        deniesTransactions = true;
+
+        ShellResult result = Shell.Run($"Compare-ConsulKey '{file}' @kube");
+
+        folder.Delete(recursive: true);
+        Assert.Empty(result.Errors);
+        Assert.Equal("Added: shop/a//b", $"{Assert.Single(result.Output)}");
+    }
+
     private static JsonNode[] GetOperations(FakeCall call) =>
         [.. JsonNode.Parse(call.Request.Body)!.AsArray().Select(static operation => operation!["KV"]!)];
 
     private Task TransactAsync(FakeCall call)
     {
+        if (deniesTransactions)
+        {
+            const string Status = """
+                { "kind": "Status", "status": "Failure", "reason": "Forbidden", "code": 403,
+                  "message": "pods \"consul-0\" is forbidden: User \"a\" cannot update resource \"pods/proxy\"" }
+                """;
+            return call.AnswerAsync(403, Status);
+        }
+
         bool isWrite = GetOperations(call).Any(static operation => $"{operation["Verb"]}" != "get");
         return (isWrite ? onWrite(call, ++writeCount) : null) ?? AnswerAsync(call);
     }

@@ -50,7 +50,7 @@ internal sealed class KeySourceBuilder(string path, string prefix, CancellationT
             );
         }
 
-        Add(key, line);
+        Add(key with { CanBeRenamed = key.Name.Contains('\uFFFD') }, line);
     }
 
     /// <summary>Returns the name of an entry in a mapping or a list.</summary>

@@ -38,9 +38,7 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
         List<KeyPattern> patterns = [];
         foreach (string text in Key)
         {
-            // A user of 'consul kv export shop' expects all keys that start with this name.
-            KeyPattern pattern = await ParsePatternAsync(source, text);
-            patterns.Add(pattern.HasWildcard ? pattern : new KeyPattern($"{KeyPattern.Escape(pattern.Prefix)}*"));
+            patterns.Add(await ParsePatternAsync(source, text));
         }
 
         string selection = Phrases.List([.. patterns.Select(static pattern => $"'{KeyInput.Show(pattern.Text)}'")]);
