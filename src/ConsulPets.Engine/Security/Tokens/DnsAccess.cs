@@ -9,6 +9,8 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
 {
     public const string Setting = "dns";
 
+    private static readonly TimeSpan TakeBackTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ObservedWorkload workload = set.Workload;
     private readonly ServerTokens servers = new(cluster, set);
 
@@ -46,9 +48,14 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
     /// <summary>Returns a method that also works after a server has got a new volume.</summary>
     public async Task<DnsMethod> ChooseMethodAsync(CancellationToken cancellationToken)
     {
-        if (!settings.HasToken || !HasOwnSettings)
+        if (!settings.HasToken)
         {
             return DnsMethod.Anonymous;
+        }
+
+        if (!HasOwnSettings)
+        {
+            throw DnsRules.RefuseOtherSettings(workload).ToException(workload.FullName);
         }
 
         await SettingsSecret.CheckManagerAsync(cancellationToken);
@@ -114,18 +121,59 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
         {
             await WaitForAnswersAsync(cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.WaitTimedOut && !before.IsAnonymous)
+        catch (Exception exception)
         {
-            await agent.ChangeAnonymousPoliciesAsync(ids => ids.Except(policyIds), cancellationToken);
-            throw new ConsulPetsException(
-                exception.ErrorId,
-                $"{exception.Message} The command has removed the policy from the anonymous token again.",
-                "Check whether the server has the setting 'acl.tokens.dns' or 'acl.tokens.default'. "
-                    + $"DNS then uses that token, so add the policy '{before.Policy.Name}' to it.",
-                workload.FullName,
-                exception
-            );
+            string? remainder = before.IsAnonymous
+                ? "An earlier run has added the policy to the anonymous token, which still has it."
+                : await TakeBackAsync(agent, policyIds);
+            if (exception is ConsulPetsException failure)
+            {
+                throw DescribeFailure(failure, before, remainder);
+            }
+
+            throw;
         }
+    }
+
+    // Returns null if it has succeeded. It also runs after the user has stopped the command.
+    private static async Task<string?> TakeBackAsync(ConsulClient agent, string[] policyIds)
+    {
+        ObservedFailure? failure = await TolerantRead.CatchFailureAsync(
+            timeoutToken => agent.ChangeAnonymousPoliciesAsync(ids => ids.Except(policyIds), timeoutToken),
+            TakeBackTimeout,
+            CancellationToken.None
+        );
+        return failure is null
+            ? null
+            : $"The command cannot take the policy from the anonymous token. {failure.Message}";
+    }
+
+    /// <param name="remainder">Why the anonymous token still has the policy. Null if it does not.</param>
+    private ConsulPetsException DescribeFailure(ConsulPetsException failure, NamedToken token, string? remainder)
+    {
+        Advice advice = failure.Advice;
+        if (failure.ErrorId == ErrorId.WaitTimedOut)
+        {
+            advice =
+                "Check whether the server has the setting 'acl.tokens.default'. "
+                + $"DNS then uses that token, so add the policy '{token.Policy!.Name}' to it.";
+        }
+
+        if (remainder is not null)
+        {
+            ShellCommand removal = $"Remove-ConsulToken {token.Name} -PetSet {workload.Name}";
+            advice += "\n";
+            advice += Advice.Run("To hide nodes and services from requests without a token again", removal);
+        }
+
+        string result = remainder ?? "The command has removed the policy from the anonymous token again.";
+        return new ConsulPetsException(
+            failure.ErrorId,
+            $"{failure.Message} {result}",
+            advice,
+            workload.FullName,
+            failure
+        );
     }
 
     private Task WaitForAnswersAsync(CancellationToken cancellationToken) =>

@@ -14,9 +14,37 @@ internal enum DnsMethod
 internal static class DnsRules
 {
     public const string AnonymousQuestion =
-        "The command cannot store a token for DNS alone, because Consul is older than 1.17 or another tool owns its "
-        + "settings. Let the anonymous token read all nodes and services instead? "
+        "Consul before 1.17 has no token for DNS alone. Let the anonymous token read all nodes and services instead? "
         + "Everyone who can reach the HTTP API can then list them too.";
+
+    /// <summary>Returns the refusal for servers that can have a token for DNS, in settings of another tool.</summary>
+    public static PlanRefusal RefuseOtherSettings(ObservedWorkload workload)
+    {
+        var request = new TokenRequest("dns") { Purpose = ConsulTokenPurpose.Dns };
+        string rules = request.FormatRules().ReplaceLineEndings(" ");
+        var advice = new Advice(string.Empty);
+        if (workload.IsFromChart)
+        {
+            advice +=
+                "If the chart manages the ACLs, upgrade the Helm release with the value dns.enabled=true. "
+                + "The chart then lets every request without a token list nodes and services. "
+                + "The following steps avoid that. ";
+        }
+
+        advice += Advice.Run(
+            "To create a token for DNS",
+            $"New-ConsulToken dns {workload.Name} -Rules {rules} -SecretNamespace {workload.Namespace}"
+        );
+        advice +=
+            $"\nThen copy the entry '{TokenNames.TokenEntry}' of the Secret 'consul-dns' to the setting "
+            + "'acl.tokens.dns', in a file that the servers load from a Secret, and restart the servers.";
+        return new PlanRefusal(
+            ErrorId.ServerConfigNotManaged,
+            $"The command cannot store a token for DNS, because another tool owns the settings of '{workload.Name}'. "
+                + "Nothing was changed.",
+            advice
+        );
+    }
 
     public static ConsulPetStep GetStep(DnsMethod method, ObservedWorkload workload) =>
         method == DnsMethod.Anonymous
