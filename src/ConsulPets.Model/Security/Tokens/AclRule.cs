@@ -90,6 +90,7 @@ internal sealed partial record AclRule(IReadOnlyList<string> Path, string Value)
                 [var resource] => IsKnownWithoutName(resource, build),
                 [var scope, _, .. var rest] when IsOneOf(EnterpriseScopes, scope) => canBeEnterprise
                     && (rest is ["policy"] || IsKnownPath(rest)),
+                ["identity" or "identity_prefix", _, "policy" or "intentions"] => HasIdentities(build),
                 [var resource, _, "policy"] => IsOneOf(NamedResources, resource),
                 ["service" or "service_prefix", _, "intentions"] => true,
                 [var resource, _, "sentinel", _] => canBeEnterprise && IsOneOf(NamedResources, resource),
@@ -108,6 +109,10 @@ internal sealed partial record AclRule(IReadOnlyList<string> Path, string Value)
     private static bool IsKnownWithoutName(string resource, ConsulBuild? build) =>
         FirstVersionOfUnnamedResources.TryGetValue(resource, out Version? firstVersion)
         && (build is null || build.Number >= firstVersion);
+
+    // Later versions still parse these rules, but discard them.
+    private static bool HasIdentities(ConsulBuild? build) =>
+        build is null || build.Number is { Major: 1, Minor: >= 17 and < 20 };
 
     private static bool IsOneOf(string[] resources, string name) =>
         resources.Any(resource => name == resource || name == $"{resource}_prefix");
