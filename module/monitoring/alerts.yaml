@@ -71,18 +71,17 @@ groups:
           summary: The memory of {{ $labels.namespace }}/{{ $labels.pet_set }} has grown by more than half within a day.
           command: Measure-ConsulSnapshot -PetSet {{ $labels.pet_set }} -Namespace {{ $labels.namespace }}
 
-      # Consul reports only the remaining time of a certificate. This rule keeps the highest value as the lifetime,
-      # also beyond the retention of Prometheus. A fall by two days within one day is a change to a shorter lifetime.
-      - record: pod:consul_agent_tls_cert_lifetime:seconds
+      # Consul reports only the remaining time of a certificate. If that time rises, the certificate is new, and the
+      # time is its lifetime. The rule keeps that value, also beyond the retention of Prometheus.
+      - record: pod:consul_agent_tls_cert_renewed_lifetime:seconds
         expr: |
-          (
-            last_over_time(pod:consul_agent_tls_cert_lifetime:seconds[1d])
-            > max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"})
-            unless
-            max by (namespace, pet_set, pod) (max_over_time(consul_agent_tls_cert_expiry{job="consul"}[1d]))
-            - max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"}) > 2 * 24 * 3600
-          )
-          or max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"} > 0)
+          max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"} > 0)
+          > last_over_time(pod:consul_agent_tls_cert_expiry:seconds[1d])
+          or last_over_time(pod:consul_agent_tls_cert_renewed_lifetime:seconds[1d])
+
+      # This rule must follow the one above, which compares with its previous value.
+      - record: pod:consul_agent_tls_cert_expiry:seconds
+        expr: max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"} > 0)
 
       # Without TLS, the metric is zero or not a number.
       # cert-manager and Vault renew a short-lived certificate before the last tenth of its lifetime.
@@ -92,7 +91,7 @@ groups:
             consul_agent_tls_cert_expiry{job="consul"} != 0
             unless on (namespace, pet_set, pod) (
               max by (namespace, pet_set, pod) (consul_agent_tls_cert_expiry{job="consul"})
-              >= pod:consul_agent_tls_cert_lifetime:seconds / 10
+              >= pod:consul_agent_tls_cert_renewed_lifetime:seconds / 10
             )
           ) < 14 * 24 * 3600
         for: 10m

@@ -107,7 +107,7 @@ tests:
         values: 36000-60x499 36000-60x499 36000-60x590
     promql_expr_test:
       - eval_time: 25h
-        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[25h]))
+        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[16h]))
         exp_samples: []
       - eval_time: 26h
         expr: count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})
@@ -119,15 +119,31 @@ tests:
       - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
         values: 300000000x60 86400-60x959 86400-60x959
     promql_expr_test:
+      - eval_time: 16h
+        expr: count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})
+        exp_samples: [{ value: 1 }]
       - eval_time: 32h
-        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[32h]))
+        expr: count(count_over_time(ALERTS{alertname="ConsulCertificateExpires"}[14h]))
         exp_samples: []
+
+  - name: The rules are loaded when ten days remain, and the server restarts
+    interval: 1m
+    input_series:
+      - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
+        values: 864000x20 stale _x3 0 862000x30
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})
+        exp_samples: [{ value: 1 }]
+      - eval_time: 50m
+        expr: count(ALERTS{alertname="ConsulCertificateExpires",alertstate="firing"})
+        exp_samples: [{ value: 1 }]
 
   - name: A certificate expires
     interval: 1m
     input_series:
       - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-0"}
-        values: 150000x15 10000x15
+        values: 9000000x15 90000x15
       - series: consul_agent_tls_cert_expiry{job="consul",namespace="shop",pet_set="consul",pod="consul-1"}
         values: 0x30
     promql_expr_test:
