@@ -105,7 +105,14 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             );
         }
 
-        if (InheritsAcls && !isRunning && !options.IsPreview)
+        if (InheritsAcls && !isRunning && options.IsPreview)
+        {
+            cluster.OnPlanNote?.Invoke(
+                "Without -WhatIf, the command first reads the volumes. It refuses these protections if the data "
+                    + "disagrees about ACLs, and an open set also if the volumes are empty or cannot be read."
+            );
+        }
+        else if (InheritsAcls && !isRunning)
         {
             DefaultProtections
                 .CheckInheritedAcls(specification.Name, specification.Security, dataVersions?.HasAcls)

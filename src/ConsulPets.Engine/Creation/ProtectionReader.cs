@@ -68,7 +68,7 @@ internal sealed class ProtectionReader(ClusterConnection cluster, PetSetSpecific
         if (secret is null)
         {
             cluster.OnPlanNote?.Invoke(
-                $"The servers get no gossip encryption, TLS, or ACLs, because the earlier set left no Secret '{name}'."
+                $"The earlier set left no Secret '{name}', so the servers inherit no gossip encryption, TLS, or ACLs."
             );
             return default(PetSetSecurity);
         }

@@ -32,27 +32,48 @@ internal static class DefaultProtections
     public static PlanRefusal? CheckInheritedAcls(string setName, PetSetSecurity security, bool? dataHasAcls)
     {
         const string Exposure = "Without ACLs, every Pod could read and change the data.";
-        const string Choice = "To start the servers with ACLs, add -Secure or -Acl. To start them open, add -Insecure.";
+        string choice = DescribeChoice(security);
         string volumes = $"The volumes of the earlier set '{setName}'";
         return dataHasAcls switch
         {
             true when !security.Acl => new PlanRefusal(
                 ErrorId.LeftoverVolumes,
                 $"{volumes} were written with ACLs, but no Secret has its tokens. {Exposure}",
-                $"If you have the Secrets of the earlier set, restore them, and run this command again. {Choice}"
+                $"If you have the Secrets of the earlier set, restore them, and run this command again. {choice}"
             ),
             false when security.Acl => new PlanRefusal(
                 ErrorId.LeftoverVolumes,
                 $"{volumes} were written without ACLs, but a Secret of that name has tokens. "
                     + "With ACLs, clients without a token would lose access.",
-                Choice
+                $"{choice} If the earlier servers had no protection at all, add -Insecure."
             ),
             null when !security.HasAnyFeature => new PlanRefusal(
                 ErrorId.LeftoverVolumes,
                 $"{volumes} are empty or cannot be read, and no Secret shows its protections. {Exposure}",
-                Choice
+                choice
             ),
             _ => null,
         };
+    }
+
+    // A command that names one protection gets only those that it names, but turning one off keeps the others.
+    private static string DescribeChoice(PetSetSecurity security)
+    {
+        const string WithoutAcls =
+            "To start the servers without ACLs, but with the other protections, add -Acl:$false.";
+        if (!security.HasAnyFeature)
+        {
+            return "To start the servers with ACLs, add -Secure. To start them open, add -Insecure.";
+        }
+
+        // The command adds no tokens to an existing Secret.
+        if (!security.Acl)
+        {
+            return WithoutAcls;
+        }
+
+        string? gossip = security.GossipEncryption ? "-GossipEncryption " : null;
+        string? tls = security.Tls ? "-Tls " : null;
+        return $"To start the servers with ACLs, add {gossip}{tls}-Acl. {WithoutAcls}";
     }
 }

@@ -108,6 +108,35 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Fact]
+    public void Plan_for_unread_volumes_says_that_the_real_run_can_refuse()
+    {
+        Set.RecreatesPods = false;
+        RemoveServers();
+
+        string plan = Shell.Show("New-ConsulPetSet consul -Image consul:1.22.7 -AdoptVolumes -Force -WhatIf @kube");
+
+        Assert.Matches(@"(?s)first\s+reads\s+the\s+volumes.*refuses", plan);
+        Assert.DoesNotContain("The servers get no", plan, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-Secure", "-GossipEncryption -Tls -Acl", "gossip tls acl agents")]
+    [InlineData("-GossipEncryption -Tls", "-Acl:$false", "gossip tls")]
+    [InlineData("-Secure", "-Acl:$false", "gossip tls")]
+    public void Suggested_choice_of_ACLs_keeps_the_other_protections(string earlier, string choice, string expected)
+    {
+        const string Create = "New-ConsulPetSet consul -Image hashicorp/consul:1.22.7 -Force @kube -Confirm:$false";
+        Set.RecreatesPods = false;
+        RemoveServers();
+        Shell.Ok($"{Create} -AdoptVolumes {earlier}");
+        RemoveServers();
+
+        Shell.Ok($"{Create} -AdoptVolumes {choice}");
+
+        Assert.Equal(expected, ReadProtections("consul"));
+    }
+
+    [Fact]
     public void Open_set_deletes_the_Secrets_of_the_volumes_that_it_purges()
     {
         const string Create = "New-ConsulPetSet consul -Image hashicorp/consul:1.22.7 -Force @kube -Confirm:$false";
