@@ -224,6 +224,11 @@ internal static class CAPlanner
     // Null if the applications can verify a certificate from the new CA.
     private static Decision<CARotationStep>? CheckApplications(CAObservation observation)
     {
+        if (observation is { ApplicationsReread: false, Applications: [{ ReadProblem: { } problem }] })
+        {
+            return new Decision<CARotationStep>(WaitReason: $"the Secrets of applications are unknown: {problem}");
+        }
+
         if (!observation.ApplicationsReread && ApplicationCA.CheckPrepared(observation) is { } refusal)
         {
             return refusal;

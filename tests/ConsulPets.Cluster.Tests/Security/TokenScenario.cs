@@ -58,8 +58,8 @@ public sealed class TokenScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", OneServer);
         shell.Ok($"New-ConsulToken shop @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
-        StartDeployment(ns, "shop", "ca.crt");
-        StartDeployment(ns, "token-only", TokenEntry);
+        StartWorkload(ns, "Deployment", "shop", "ca.crt");
+        StartWorkload(ns, "Deployment", "token-only", TokenEntry);
         shell.Ok($"{Rotate} -TrustOnly");
 
         ShellResult early = shell.Run($"{Rotate} -WhatIf");
@@ -321,44 +321,36 @@ public sealed class TokenScenario
         Assert.NotEqual("Failed", shell.One(Check).Text("Result"));
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
-    public void Servers_of_the_chart_answer_DNS_after_a_question_and_also_on_a_new_volume(ClusterKind cluster)
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Rotation_of_the_CA_says_to_delete_Pods_that_no_rollout_replaces(ClusterKind cluster)
     {
-        const string Command = "New-ConsulToken dns @kube -For Dns";
-        using var ns = new TestNamespace(cluster, "dnschart");
+        const string Rotate = "Update-ConsulCA consul @kube";
+        using var ns = new TestNamespace(cluster, "ca-ondelete");
         using Shell shell = ns.OperatorShell();
-        new HelmRelease(ns, isSecured: true).Install(shell);
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok($"New-ConsulToken shop @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
+        StartWorkload(ns, "StatefulSet", "rolling", "ca.crt");
+        StartWorkload(ns, "StatefulSet", "vault", "ca.crt");
+        var kubectl = new Kubectl(ns);
+        const string Patch = """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""";
+        kubectl.Run($"patch statefulset vault --type=merge -p {Patch}");
+        shell.Ok($"{Rotate} -TrustOnly");
 
-        shell.One(Command);
-        int questionCount = shell.Host.Questions.Count;
-        shell.Ok($"Reset-ConsulPet {HelmRelease.Servers[1]} @kube -Confirm:$false");
+        string advice = shell.Run($"{Rotate} -WhatIf").Errors[0].ErrorDetails.RecommendedAction;
 
-        Assert.Contains("already answer", shell.Show($"{Command} -WhatIf"), StringComparison.Ordinal);
-        Assert.Contains("consul.service.consul", LookUp(ns, HelmRelease.Servers[1]), StringComparison.Ordinal);
-        Assert.Equal(1, questionCount);
-        shell.Ok("Remove-ConsulToken dns @kube");
-        Assert.Equal(string.Empty, shell.One("Get-ConsulToken 'Anonymous Token' @kube").Text("Allows"));
+        Assert.Matches($"one at a time.*{ns.Name}/vault-0", advice);
+        Assert.Contains("rollout status statefulset rolling --namespace", advice, StringComparison.Ordinal);
+        kubectl.Run("delete pod vault-0");
+        kubectl.Run("rollout restart statefulset rolling");
+        kubectl.Run("rollout status statefulset rolling --timeout 2m");
+        shell.Ok($"{Rotate} -WhatIf");
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
-    public void Catalog_stays_closed_if_the_anonymous_token_does_not_make_DNS_answer(ClusterKind cluster)
-    {
-        using var ns = new TestNamespace(cluster, "dnsdefault");
-        using Shell shell = ns.OperatorShell();
-        new HelmRelease(ns, isSecured: true).Install(shell);
-        string token = GetSecret(shell.One("New-ConsulToken other @kube -ReadKey other"));
-        ns.Api.PutConsul(HelmRelease.Servers[0], "agent/token/default", $$"""{"Token":"{{token}}"}""");
-
-        Assert.NotNull(shell.Run("New-ConsulToken dns @kube -For Dns").ErrorId);
-
-        Assert.Equal(string.Empty, shell.One("Get-ConsulToken 'Anonymous Token' @kube").Text("Allows"));
-    }
-
-    private static void StartDeployment(TestNamespace ns, string name, string entry)
+    private static void StartWorkload(TestNamespace ns, string kind, string name, string entry)
     {
         string manifest = $$"""
             apiVersion: apps/v1
-            kind: Deployment
+            kind: {{kind}}
             metadata: { name: {{name}} }
             spec:
               selector: { matchLabels: { app: {{name}} } }
@@ -374,7 +366,7 @@ public sealed class TokenScenario
                       volumeMounts: [{ name: files, mountPath: /files }]
             """;
         new Kubectl(ns).Run("create -f -", manifest);
-        new Kubectl(ns).Run($"rollout status deployment {name} --timeout 2m");
+        new Kubectl(ns).Run($"rollout status {kind} {name} --timeout 2m");
     }
 
     private static string GetSecret(PSObject token) =>

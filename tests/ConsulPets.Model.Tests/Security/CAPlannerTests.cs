@@ -225,6 +225,61 @@ public class CAPlannerTests
         );
     }
 
+    [Fact]
+    public void Promotion_waits_while_the_applications_cannot_be_read()
+    {
+        CAObservation observation = ObserveApplications(ApplicationCA.Unknown with { ReadProblem = "no leader" });
+        observation = observation with { Set = observation.Set.NoLeader() };
+
+        Assert.Contains("no leader", Continue(observation).WaitReason, StringComparison.Ordinal);
+        Assert.Equal(CARotationStep.Promote, Continue(observation with { IsExpired = true }).Step);
+        Assert.Equal(CARotationStep.Promote, Continue(observation with { ApplicationsReread = true }).Step);
+    }
+
+    [Fact]
+    public void Promotion_is_refused_if_the_applications_are_unknown()
+    {
+        CAObservation observation = ObserveApplications(ApplicationCA.Unknown);
+
+        Assert.Equal(ErrorId.AgentsNotPrepared, Continue(observation).Refusal?.ErrorId);
+        Assert.Equal(CARotationStep.Promote, Continue(observation with { IsExpired = true }).Step);
+        Assert.Equal(CARotationStep.Promote, Continue(observation with { ApplicationsReread = true }).Step);
+    }
+
+    [Fact]
+    public void Promotion_is_refused_for_an_outdated_Secret_without_Pods()
+    {
+        CAObservation observation = ObserveApplications(new ApplicationCA(new("jobs", "a"), CanWrite: false, []));
+
+        Assert.Equal(ErrorId.AgentsNotPrepared, Continue(observation).Refusal?.ErrorId);
+    }
+
+    [Fact]
+    public void One_refusal_names_all_applications_that_block_the_promotion()
+    {
+        ApplicationPod pod = new("web-1", Given.Now, new("shop", "Deployment", "web"));
+        CAObservation observation = ObserveApplications(
+            new ApplicationCA(new("jobs", "a"), CanWrite: false, []),
+            new ApplicationCA(new("shop", "b"), CanWrite: true, [pod]) { IsCurrent = true },
+            new ApplicationCA(new("hidden", "c"), CanWrite: true, Pods: null) { IsCurrent = true }
+        );
+
+        PlanRefusal refusal = Continue(observation).Refusal!;
+
+        Assert.Matches("(?s)jobs/consul-a.*shop/web-1.*hidden/consul-c", refusal.Message);
+        Assert.Matches("(?s)rollout restart deployment web.*rollout status deployment web", $"{refusal.Advice}");
+        Assert.Matches("(?s)(With -Force.*){3}", $"{refusal.Advice}");
+    }
+
+    private static CAObservation ObserveApplications(params ApplicationCA[] copies) =>
+        Observe(Trusting, ["old", "new"], ["old", "new"], ["old", "new"]) with
+        {
+            Applications = copies,
+        };
+
+    private static Decision<CARotationStep> Continue(CAObservation observation) =>
+        CAPlanner.Decide(observation, isStarted: true, trustOnly: false);
+
     // Until then, 'helm upgrade' fails.
     [Fact]
     public void Interrupted_promotion_is_completed_first()

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
 using ConsulPets.Security;
 
 namespace ConsulPets.Engine.Security;
@@ -17,12 +18,22 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
+        if (copies is null && set.Consul is null && workload.Credentials.Token is not null)
+        {
+            // No server of a suspended set will respond.
+            return [ApplicationCA.Unknown with { ReadProblem = set.Pods.Count > 0 ? "no server responds" : null }];
+        }
+
         if (copies is null && set.Consul is { HasAcls: true })
         {
-            Result<AclPolicy[]> policies = await ListPoliciesAsync(set, cancellationToken);
-            if (policies.Failure is { IsDenied: false } failure)
+            Result<AclPolicy[]> policies;
+            try
             {
-                return [ApplicationCA.Unknown with { ReadProblem = failure.Message }];
+                policies = await ListPoliciesAsync(set, cancellationToken);
+            }
+            catch (ConsulPetsException exception) when (exception is { IsTemporary: true, EndsCommand: false })
+            {
+                return [ApplicationCA.Unknown with { ReadProblem = exception.Message }];
             }
 
             copies = policies.IfRead() is { } list
@@ -90,19 +101,24 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
     )
     {
         ConsulClient agent = cluster.Agent(set);
-        Result<AclPolicy[]> policies = await TolerantRead.RunAsync<AclPolicy[]>(async () =>
-            await agent.ListPoliciesAsync(cancellationToken)
+        Result<AclPolicy[]> policies = await TolerantRead.RunAsync<AclPolicy[]>(
+            async () => await agent.ListPoliciesAsync(cancellationToken),
+            IsLasting
         );
         if (policies.Failure is { IsDenied: true })
         {
-            policies = await TolerantRead.RunAsync<AclPolicy[]>(async () =>
-            {
-                string? token = await new PetSetCredentials(cluster.Api, workload).GetTokenAsync(cancellationToken);
-                return await (token is null ? agent : agent.WithToken(token)).ListPoliciesAsync(cancellationToken);
-            });
+            policies = await TolerantRead.RunAsync<AclPolicy[]>(ListWithOwnTokenAsync, IsLasting);
         }
 
         return policies;
+
+        async Task<AclPolicy[]?> ListWithOwnTokenAsync()
+        {
+            string? token = await new PetSetCredentials(cluster.Api, workload).GetTokenAsync(cancellationToken);
+            return await (token is null ? agent : agent.WithToken(token)).ListPoliciesAsync(cancellationToken);
+        }
+
+        static bool IsLasting(ConsulPetsException exception) => !exception.EndsCommand && !exception.IsTemporary;
     }
 
     private async Task<List<ApplicationCA>> FindAllAsync(
@@ -156,10 +172,41 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot find the Pods that use {secret.Path}", () =>
             cluster.Api.ListAsync(KubernetesResource.Pods, secret.Namespace, null, null, cancellationToken)
         );
-        ApplicationPod[]? users = pods
-            ?.Where(pod => IsActive(pod) && UsesCertificates(pod, secret.Name))
-            .Select(static pod => new ApplicationPod(pod.Name(), pod.Created(), MeshPodReader.GetWorkload(pod)))
-            .ToArray();
+        if (pods is null)
+        {
+            return new ApplicationCA(secret, canWrite, Pods: null);
+        }
+
+        var users = new List<ApplicationPod>();
+        IEnumerable<JsonElement> userPods = pods.Where(pod => IsActive(pod) && UsesCertificates(pod, secret.Name));
+        foreach (IGrouping<MeshWorkload, JsonElement> owner in userPods.GroupBy(MeshPodReader.GetWorkload))
+        {
+            bool needsDeletion = await NeedsDeletionAsync(owner.Key, cancellationToken);
+            users.AddRange(
+                owner.Select(pod => new ApplicationPod(pod.Name(), pod.Created(), owner.Key)
+                {
+                    NeedsDeletion = needsDeletion,
+                })
+            );
+        }
+
         return new ApplicationCA(secret, canWrite, users);
+    }
+
+    // A rollout skips Pods with OnDelete or below a partition. A deletion also works if the strategy cannot be read.
+    private async Task<bool> NeedsDeletionAsync(MeshWorkload owner, CancellationToken cancellationToken)
+    {
+        if (owner.Kind is not ("StatefulSet" or "DaemonSet"))
+        {
+            return false;
+        }
+
+        KubernetesResource resource =
+            owner.Kind == "StatefulSet" ? KubernetesResource.StatefulSets : KubernetesResource.DaemonSets;
+        JsonElement? json = await cluster.TryAsync($"cannot read the update strategy of {owner}", () =>
+            cluster.Api.FindAsync(resource, owner.Namespace, owner.Name, cancellationToken)
+        );
+        JsonElement strategy = json?.Find("spec", "updateStrategy") ?? default;
+        return strategy.Text("type") != "RollingUpdate" || strategy.Count("rollingUpdate", "partition") > 0;
     }
 }

@@ -3,7 +3,13 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Security;
 
 /// <summary>A Pod that reads the CA certificates from the Secret of an application.</summary>
-internal sealed record ApplicationPod(string Name, DateTimeOffset? Created, MeshWorkload Workload);
+internal sealed record ApplicationPod(string Name, DateTimeOffset? Created, MeshWorkload Workload)
+{
+    /// <summary>Whether its StatefulSet or DaemonSet is not known to replace all Pods in a rollout.</summary>
+    public bool NeedsDeletion { get; init; }
+
+    public string Path => $"{Workload.Namespace}/{Name}";
+}
 
 /// <summary>The CA certificates in the Secret of an application.</summary>
 /// <param name="Pods">Null if the Pods cannot be read.</param>
@@ -51,50 +57,77 @@ internal sealed record ApplicationCA(TokenSecret Secret, bool CanWrite, IReadOnl
         string[] GetNames(Func<ApplicationCA, bool> filter) => GetPaths(observation.Applications.Where(filter));
     }
 
-    /// <summary>Returns a refusal if a certificate from the new CA can cut off an application.</summary>
+    /// <summary>Returns a refusal with all reasons why the new CA can cut off applications.</summary>
     public static PlanRefusal? CheckPrepared(CAObservation observation)
     {
-        const string Force = "If these programs already trust the new CA, as after they reread the file, add -Force.";
-        string set = observation.Set.Workload.Name;
-        ApplicationPod[] pods = [.. observation.Applications.SelectMany(static copy => copy.OlderPods).Distinct()];
-        ApplicationCA[] copies = [.. observation.Applications.Where(static copy => copy.Secret != Unknown.Secret)];
-        string[] outdatedSecrets = GetPaths(copies.Where(static copy => copy is { IsUsed: true, IsCurrent: false }));
-        if (outdatedSecrets.Length > 0)
+        Blocker[] blockers = [.. FindBlockers(observation.Applications)];
+        if (blockers.Length == 0)
         {
-            return Refuse(
-                $"your account cannot put the new CA into these Secrets: {Phrases.List(outdatedSecrets)}",
-                "Run the command with an account that can write these Secrets and list the Pods beside them. "
-            );
+            return null;
         }
 
-        if (pods.Length > 0)
+        string reasons = string.Join(' ', blockers.Select(static blocker => blocker.Reason));
+        var advice = new Advice(string.Empty);
+        foreach ((_, Advice remedy) in blockers)
         {
-            string[] names = [.. pods.Select(static pod => $"{pod.Workload.Namespace}/{pod.Name}")];
-            return Refuse(
-                $"these Pods started before their Secret got the new CA: {Phrases.List(names)}",
-                SuggestRestarts(pods) + "Then run this command again. "
-            );
+            advice += remedy + "\n";
         }
 
-        string[] uncheckedSecrets = GetPaths(copies.Where(static copy => copy.Pods is null));
-        if (uncheckedSecrets.Length > 0)
-        {
-            return Refuse(
-                $"the Pods that use these Secrets cannot be listed: {Phrases.List(uncheckedSecrets)}",
-                "Run the command with an account that can list the Pods in these namespaces. "
-            );
-        }
-
-        return null;
-
-        PlanRefusal Refuse(string reason, Advice remedy) =>
-            new(
-                ErrorId.AgentsNotPrepared,
-                $"The rotation could disconnect applications from '{set}', because {reason}. "
-                    + "The servers still trust both CAs.",
-                remedy + Force
-            );
+        return new PlanRefusal(
+            ErrorId.AgentsNotPrepared,
+            $"The rotation could disconnect applications from '{observation.Set.Workload.Name}'. {reasons} "
+                + "The servers still trust both CAs.",
+            advice + "To continue the rotation afterward, run this command again."
+        );
     }
+
+    private static IEnumerable<Blocker> FindBlockers(IReadOnlyList<ApplicationCA> copies)
+    {
+        if (copies.Any(static copy => copy.Secret == Unknown.Secret))
+        {
+            yield return new Blocker(
+                "The Secrets of New-ConsulToken are unknown, because the command cannot list Consul's policies.",
+                "Use -Token to specify a token with the permission acl:read. "
+                    + "With -Force, the command renews none of these Secrets, so their programs cannot connect "
+                    + "until you renew each Secret with New-ConsulToken."
+            );
+            yield break;
+        }
+
+        // A Secret without Pods counts too, because a CronJob or a Deployment without replicas can use it later.
+        if (GetPaths(copies.Where(static copy => !copy.IsCurrent)) is [_, ..] outdatedSecrets)
+        {
+            yield return new Blocker(
+                $"Your account cannot put the new CA into these Secrets: {Phrases.List(outdatedSecrets)}.",
+                "Use an account that can write these Secrets, and restart their Pods afterward. "
+                    + "With -Force, the command leaves these Secrets as they are, so even a new Pod cannot connect "
+                    + "until you renew its Secret with New-ConsulToken."
+            );
+        }
+
+        // A restart helps only after the Secret has the new CA.
+        IEnumerable<ApplicationCA> currentCopies = copies.Where(static copy => copy.IsCurrent);
+        if (currentCopies.SelectMany(static copy => copy.OlderPods).Distinct().ToArray() is [_, ..] pods)
+        {
+            yield return new Blocker(
+                $"These Pods started before their Secret got the new CA: {ListPaths(pods)}.",
+                SuggestRestarts(pods)
+                    + "With -Force, a Pod that has not restarted can connect only if its program rereads the file."
+            );
+        }
+
+        if (GetPaths(copies.Where(static copy => copy.Pods is null)) is [_, ..] uncheckedSecrets)
+        {
+            yield return new Blocker(
+                $"The Pods that use these Secrets cannot be listed: {Phrases.List(uncheckedSecrets)}.",
+                "Use an account that can list the Pods in these namespaces. "
+                    + "With -Force, the command neither checks these Pods nor waits until they have the new CA."
+            );
+        }
+    }
+
+    private static string ListPaths(IEnumerable<ApplicationPod> pods) =>
+        Phrases.List([.. pods.Select(static pod => pod.Path)]);
 
     private static string[] GetPaths(IEnumerable<ApplicationCA> copies) =>
         [.. copies.Select(static copy => copy.Secret.Path)];
@@ -102,23 +135,31 @@ internal sealed record ApplicationCA(TokenSecret Secret, bool CanWrite, IReadOnl
     private static Advice SuggestRestarts(ApplicationPod[] pods)
     {
         var advice = new Advice(string.Empty);
-        IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload);
+        MeshWorkload[] workloads = [.. pods.Where(static pod => !pod.NeedsDeletion).Select(static pod => pod.Workload)];
         foreach (ShellCommand command in MeshRemedy.CreateRolloutCommands("restart", workloads))
         {
             advice += Advice.Run("To restart the Pods", command) + "\n";
         }
 
-        // Nothing would create a deleted Pod again, or a Job would run twice.
-        string[] otherPods =
-        [
-            .. pods.Where(static pod => !pod.Workload.CanRestart)
-                .Select(static pod => $"{pod.Workload.Namespace}/{pod.Name}"),
-        ];
-        if (otherPods.Length > 0)
+        foreach (ShellCommand command in MeshRemedy.CreateRolloutCommands("status", workloads))
         {
-            advice += $"Replace {Phrases.List(otherPods)} yourself, because 'kubectl rollout restart' cannot. ";
+            advice += Advice.Run("To wait for the restart", command) + "\n";
+        }
+
+        if (pods.Where(static pod => pod.NeedsDeletion).ToArray() is [_, ..] deletedPods)
+        {
+            advice +=
+                $"Delete these Pods one at a time, and wait until each is ready again: {ListPaths(deletedPods)}. ";
+        }
+
+        // Nothing would create a deleted Pod again, or a Job would run twice.
+        if (pods.Where(static pod => !pod.Workload.CanRestart).ToArray() is [_, ..] otherPods)
+        {
+            advice += $"Replace {ListPaths(otherPods)} yourself, because 'kubectl rollout restart' cannot. ";
         }
 
         return advice;
     }
+
+    private sealed record Blocker(string Reason, Advice Remedy);
 }
