@@ -97,7 +97,7 @@ public sealed class ReleaseScenario
 
         using (var helm = Process.Start(Helm.Programs[0], [.. location, "upgrade", "consul", chart, "--reuse-values"]))
         {
-            Wait.Until(() => ns.Api.Names("jobs").Any() || helm.HasExited, "Helm does not start its hook");
+            Wait.Until(() => ns.Api.Names("jobs") is not [] || helm.HasExited, "Helm does not start its hook");
             helm.Kill();
         }
 
