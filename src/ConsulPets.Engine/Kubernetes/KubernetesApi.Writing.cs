@@ -134,12 +134,13 @@ internal sealed partial class KubernetesApi
         string namespaceName,
         string name,
         JsonObject patch,
+        string fieldManager,
         bool dryRun,
         CancellationToken cancellationToken
     )
     {
         string path = $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize";
-        string query = BuildQuery(("fieldManager", FieldManager), ("dryRun", dryRun ? "All" : null));
+        string query = BuildQuery(("fieldManager", fieldManager), ("dryRun", dryRun ? "All" : null));
         using var content = new StringContent(patch.ToJsonString(), Encoding.UTF8, StrategicMergePatch);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Patch,

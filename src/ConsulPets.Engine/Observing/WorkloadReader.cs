@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
 
@@ -126,6 +127,11 @@ internal static class WorkloadReader
         var ports = ApiPorts.FromContainer(container);
         JsonElement readyCondition = pod.Items("status", "conditions")
             .FirstOrDefault(static condition => condition.Text("type") == "Ready");
+        CpuLoan? loan = OperationAnnotation.TryRead<CpuLoan>(
+            pod.TextOrNull("metadata", "annotations", CpuLoan.AnnotationName)
+        );
+        string resources = container.Find("resources")?.GetRawText() ?? "{}";
+        JsonObject? ownResources = loan?.RemoveFrom(JsonNode.Parse(resources)!.AsObject());
         return new ObservedPod
         {
             Name = pod.Name(),
@@ -153,13 +159,16 @@ internal static class WorkloadReader
             ),
             ResourcesChanged = pod.Items("metadata", "managedFields")
                 .Where(static entry => entry.Text("subresource") == "resize")
+                .Where(static entry => entry.Text("manager") != CpuLoan.FieldManager)
                 .Max(static entry => entry.Time("time")),
             Node = pod.TextOrNull("spec", "nodeName"),
             PodIP = pod.TextOrNull("status", "podIP"),
             Addresses = [.. pod.Items("status", "podIPs").Select(static address => address.Text("ip"))],
             Image = container.Text("image"),
             Container = containerName,
-            Resources = container.Find("resources")?.GetRawText() ?? "{}",
+            Resources = ownResources?.ToJsonString() ?? resources,
+            CpuLoan = loan,
+            HasLentCpu = ownResources is not null && !JsonNode.DeepEquals(ownResources, JsonNode.Parse(resources)),
             MemoryLimit = ConsulContainer.FindMemoryLimit(pod, container, status),
             HasStartGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,

@@ -19,7 +19,9 @@ internal sealed class BorrowedSettingsTracker(ClusterConnection cluster, Observe
     {
         IEnumerable<string> warnings = settings.GetSelectorWarnings(workload, await ReadSelectorsAsync());
         string[] allWarnings = [.. warnings, .. hasFailed ? settings.GetFailureWarnings(workload) : []];
-        return HasLostLease && allWarnings.Length > 0 ? [BorrowedSettings.GetLostLeaseWarning(workload)] : allWarnings;
+        return HasLostLease && allWarnings.Length > 0
+            ? [BorrowedSettings.GetLostLeaseWarning(workload)]
+            : [.. allWarnings, .. settings.GetCpuWarnings()];
     }
 
     private async Task<TemporarySelector[]> ReadSelectorsAsync()

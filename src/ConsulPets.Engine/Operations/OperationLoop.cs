@@ -15,7 +15,7 @@ internal sealed class OperationLoop(
     BorrowedSettingsTracker borrowed
 )
 {
-    private const int MaxCancellationSteps = 6;
+    private const int MaxCancellationSteps = 7;
     private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LoadingPollTimeout = TimeSpan.FromSeconds(3);
     private static readonly StepResult ObserveAgain = StepResult.Wait("checking the set again because it changed");

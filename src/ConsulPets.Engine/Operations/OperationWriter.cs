@@ -130,6 +130,8 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                     observation.Selector!,
                     cancellationToken
                 );
+            case OperationStepKind.LendCpu or OperationStepKind.RestoreCpu:
+                return await ChangeLoanAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.DeleteClaim:
                 return await DeleteClaimAsync(step, observation.Set, canStopServer, cancellationToken);
             case OperationStepKind.TransferLeadership:
@@ -279,6 +281,15 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
 
             throw;
         }
+    }
+
+    private Task<bool> ChangeLoanAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
+    {
+        ObservedPod pod = GetTargetPod(step, set);
+        var writer = new CpuLoanWriter(cluster, set.Workload, pod);
+        return step.Kind == OperationStepKind.LendCpu
+            ? writer.LendAsync(InPlace!.GetChange(pod).Update.CpuLoan!, cancellationToken)
+            : writer.RestoreAsync(cancellationToken);
     }
 
     private async Task<bool> RecordResourcesAsync(OperationObservation observation, CancellationToken cancellationToken)

@@ -101,8 +101,14 @@ internal sealed record ObservedPod
     /// <summary>The name of the Consul container.</summary>
     public string Container { get; init; } = "consul";
 
-    /// <summary>The requests and limits of the Consul container, as JSON.</summary>
+    /// <summary>The requests and limits of the Consul container without a <see cref="CpuLoan"/>, as JSON.</summary>
     public string Resources { get; init; } = "{}";
+
+    /// <summary>The record of a loan. It also exists just before and after <see cref="HasLentCpu"/>.</summary>
+    public CpuLoan? CpuLoan { get; init; }
+
+    /// <summary>Whether the Pod's specification has the CPU of its loan.</summary>
+    public bool HasLentCpu { get; init; }
 
     /// <summary>Null if the Consul container has no memory limit.</summary>
     public MemoryLimit? MemoryLimit { get; init; }

@@ -16,6 +16,8 @@ internal sealed record BorrowedSettings
     /// <summary>The servers whose label keeps them out of Services, and that a patch can put back.</summary>
     private IReadOnlyList<string> OutsideServers { get; init; } = [];
 
+    private IReadOnlyList<string> ServersWithLentCpu { get; init; } = [];
+
     private IReadOnlyList<string> WebhookWarnings { get; init; } = [];
 
     /// <summary>Null before the first observation.</summary>
@@ -35,6 +37,12 @@ internal sealed record BorrowedSettings
         {
             Selector = observation.Selector,
             OutsideServers = [.. outsidePods.Select(static pod => pod.Name)],
+            ServersWithLentCpu =
+            [
+                .. observation
+                    .Set.Pods.Where(static pod => pod is { HasLentCpu: true, Deleting: false })
+                    .Select(static pod => pod.Name),
+            ],
             WebhookWarnings = [.. ServiceMembership.GetWarnings(observation)],
             IsCleanupOff = isCleanupOff,
         };
@@ -65,6 +73,14 @@ internal sealed record BorrowedSettings
             {
                 OutsideServers = [.. OutsideServers.Except([step.Target])],
             },
+            { Kind: OperationStepKind.LendCpu } => this with
+            {
+                ServersWithLentCpu = [.. ServersWithLentCpu.Union([step.Target])],
+            },
+            { Kind: OperationStepKind.RestoreCpu } => this with
+            {
+                ServersWithLentCpu = [.. ServersWithLentCpu.Except([step.Target])],
+            },
             _ => this,
         };
     }
@@ -83,6 +99,13 @@ internal sealed record BorrowedSettings
                 + selector.CreateFix(services).ToCommandText(workload);
         }
     }
+
+    /// <summary>Returns a warning for each server that still has lent CPU when a run ends.</summary>
+    public IEnumerable<string> GetCpuWarnings() =>
+        ServersWithLentCpu.Select(static server =>
+            $"The command could not restore the CPU limit of {server}, which was raised for a restart. "
+            + "The next update or restart restores it, if its account can resize Pods."
+        );
 
     /// <summary>Returns a warning for each other setting that a failed or stopped run has not restored.</summary>
     public IEnumerable<string> GetFailureWarnings(ObservedWorkload workload)

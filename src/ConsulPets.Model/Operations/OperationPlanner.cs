@@ -63,6 +63,7 @@ internal static class OperationPlanner
     {
         if (view.Operation.NamedServers is not null)
         {
+            yield return CpuLending.TakeBack(view);
             yield return ServerRestart.FindCancellationStep(view);
             yield break;
         }
@@ -79,6 +80,7 @@ internal static class OperationPlanner
         }
 
         yield return ServiceMembership.RestoreSelector(view)?.Step;
+        yield return CpuLending.TakeBack(view);
         yield return TemporarySettings.RecordRestoredCleanup(view)?.Step;
     }
 

@@ -165,7 +165,9 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             OperationStepKind.SetOnDelete => step.State?.OnDeleteServer is null,
             OperationStepKind.SetPartition => set.Current.State?.OnDeleteServer is null,
             OperationStepKind.ReturnToService => set.Current.State is null,
+            OperationStepKind.RestoreCpu => !kinds.Contains(OperationStepKind.LendCpu),
             OperationStepKind.PrepareRestart
+            or OperationStepKind.LendCpu
             or OperationStepKind.LeaveService
             or OperationStepKind.AnnotateOperation
             or OperationStepKind.LowerPartition
@@ -223,6 +225,11 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         if (step.Kind == OperationStepKind.Rejoin)
         {
             methodNotes.Add((step.Target, step.Reason!));
+        }
+        else if (step.Kind == OperationStepKind.LendCpu)
+        {
+            ObservedPod pod = set.Current.Set.Pods.First(pod => pod.Uid == step.Uid);
+            methodNotes.Add((step.Target, CpuLending.Describe(set.View.FindUpdate(pod)!.CpuLoan!)));
         }
         else if (
             step.Kind == OperationStepKind.RestartInPlace

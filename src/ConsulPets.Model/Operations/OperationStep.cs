@@ -119,6 +119,12 @@ internal enum OperationStepKind
     /// outside anymore.
     /// </summary>
     RestoreSelector,
+
+    /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its <see cref="CpuLoan"/>.</summary>
+    LendCpu,
+
+    /// <summary>Ends the <see cref="CpuLoan"/> of the Pod <see cref="OperationStep.Target"/>.</summary>
+    RestoreCpu,
 }
 
 /// <summary>One write.</summary>

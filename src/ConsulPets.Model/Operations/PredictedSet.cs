@@ -87,6 +87,12 @@ internal sealed class PredictedSet
                 UpdatePod(step, pod => pod with { IsOutsideService = leaves });
                 Current = Current with { Selector = null };
                 break;
+            case OperationStepKind.LendCpu:
+                UpdatePod(step, pod => pod with { CpuLoan = View.FindUpdate(pod)!.CpuLoan });
+                break;
+            case OperationStepKind.RestoreCpu:
+                UpdatePod(step, static pod => pod with { CpuLoan = null });
+                break;
             case OperationStepKind.RestoreSelector:
                 Current = Current with { Selector = null };
                 break;

@@ -28,6 +28,7 @@ internal static class TemporarySettings
         bool clientsNeedServer = IsWaitingForSet(decision) && IsAnotherServerDown(view);
         string? excludedPodUid = clientsNeedServer ? null : restart?.Pod;
         return ServiceMembership.RestoreBefore(decision, view, excludedPodUid)
+            ?? RestoreCpu(view, restart)
             ?? RestoreAutopilot(decision, view, isRestarting: restart is not null);
     }
 
@@ -167,6 +168,9 @@ internal static class TemporarySettings
     /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
     public static OperationStep? ResumeCleanupBeforeLockout(OperationView view) =>
         AllowedWriters.IsLockedOutByChange(view) && !AllowedWriters.IsLockedOutOfAll(view) ? ResumeCleanup(view) : null;
+
+    private static OperationDecision? RestoreCpu(OperationView view, ServerProgress? restart) =>
+        CpuLending.TakeBack(view, restart?.Pod) is { } step ? OperationDecision.Execute(step) : null;
 
     private static OperationDecision? RestoreAutopilot(
         OperationDecision decision,

@@ -64,6 +64,7 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
                 .Except([keepsOrder ? OperationStepKind.SetOnDelete : OperationStepKind.TransferLeadership])
                 .Except(InPlaceScenario.Writes)
                 .Except(CheapestWayScenario.Writes)
+                .Except(CpuLoanScenario.Writes)
                 .Select(static kind => kind.ToString())
                 .Except(killedAfter)
         );

@@ -191,6 +191,7 @@ internal sealed partial class SimCluster
             {
                 NeedsFiles = scenario.ChangesFiles,
                 LimitsMemory = scenario.LimitsMemory,
+                CpuLoan = scenario.CpuLoan,
             };
 
     public static string ClaimName(int ordinal) => KnownClaims[ordinal][0].Name;
@@ -235,6 +236,7 @@ internal sealed partial class SimCluster
             Image = scenario.KeepsVersion ? "consul" : pod.Revision,
             Revision = pod.Revision,
             IsOutsideService = pod.IsOutsideService,
+            CpuLoan = pod.HasCpuLoan ? scenario.CpuLoan : null,
             HasServingLabel = scenario.HasServiceLabel ? !pod.IsOutsideService : null,
             Waiting = pod.IsStuck
                 ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")]

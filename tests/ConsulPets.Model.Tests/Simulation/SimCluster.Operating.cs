@@ -63,6 +63,10 @@ internal sealed partial class SimCluster
             case OperationStepKind.ReturnToService when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
                 Service.Return(pod, isKilledBetween);
                 break;
+            case OperationStepKind.LendCpu
+            or OperationStepKind.RestoreCpu when FindPod(step.Target) is { } pod && pod.Uid == step.Uid:
+                pod.HasCpuLoan = step.Kind == OperationStepKind.LendCpu;
+                break;
             case OperationStepKind.RestoreSelector:
                 Service.Selector = null;
                 break;

@@ -13,6 +13,10 @@ internal sealed partial class SimRules
         );
         Check(cluster.Service.Selector is null, "the operation ends with a temporary selector");
         Check(
+            !cluster.Pods.Exists(static pod => pod is { HasCpuLoan: true, IsDeleting: false }),
+            "the operation ends with lent CPU"
+        );
+        Check(
             cluster.CleansUpDeadServers == scenario.CleansUpDeadServers,
             "the operation ends with another CleanupDeadServers"
         );

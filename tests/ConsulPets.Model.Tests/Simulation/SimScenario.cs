@@ -117,6 +117,8 @@ internal sealed record SimScenario
 
     public bool HasServiceLabel => Seed % 19 < 6;
 
+    public CpuLoan? CpuLoan => Seed % 23 < 8 ? new CpuLoan("500m", "100m", null) : null;
+
     public SimInterruption? Interruption { get; init; }
 
     public bool KeepsVersion => Seed % 23 > 14 && StuckServers == 0 && Operations is [{ TemplateHash: "rev-2" }, ..];

@@ -90,6 +90,8 @@ internal sealed class SimPod(string name, int index, string uid, string revision
     /// <summary>Whether it has left the Service.</summary>
     public bool IsOutsideService { get; set; }
 
+    public bool HasCpuLoan { get; set; }
+
     /// <summary>When its process has last read its files.</summary>
     public int LoadedAt { get; set; }
 

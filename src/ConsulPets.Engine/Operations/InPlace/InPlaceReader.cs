@@ -280,12 +280,18 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             return change;
         }
 
-        (string? restartObstacle, string? podObstacle) = await new InPlaceWriter(
-            cluster,
-            workload,
-            pod,
-            change
-        ).DryRunAsync(usesConsul, cancellationToken);
+        // A loan would overwrite the amounts that the update sets.
+        bool keepsResources = !change.Update.Requires(UpdateMethod.Resources);
+        Task<CpuLoan?> loanTask =
+            change.Update.Method == UpdateMethod.Restart && keepsResources
+                ? new CpuLoanWriter(cluster, workload, pod).DryRunAsync(podJson, cancellationToken)
+                : Task.FromResult<CpuLoan?>(null);
+        Task<(string?, string?)> obstaclesTask = new InPlaceWriter(cluster, workload, pod, change).DryRunAsync(
+            usesConsul,
+            cancellationToken
+        );
+        await Task.WhenAll(obstaclesTask, loanTask);
+        (string? restartObstacle, string? podObstacle) = await obstaclesTask;
         if (skipsLeave is false or null)
         {
             restartObstacle = "skip_leave_on_interrupt is false";
@@ -298,6 +304,7 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             {
                 RestartObstacle = usesConsul ? restartObstacle : null,
                 PodObstacle = podObstacle,
+                CpuLoan = await loanTask,
             },
         };
     }

@@ -54,7 +54,7 @@ internal sealed class PodComparison(
         ];
         return changedKeys.Length > 0
             && !SetupDifference
-                .FindBetween(ReadResources(pod), ReadResources(desiredTemplate))
+                .FindBetween(ReadOwnResources(), ReadResources(desiredTemplate))
                 .Any(difference => changedKeys.Contains(difference.Key));
     }
 
@@ -218,7 +218,7 @@ internal sealed class PodComparison(
         }
 
         JsonElement desiredPod = dryRunPod ?? desiredTemplate;
-        SetupDifference[] differences = [.. SetupDifference.FindBetween(ReadResources(pod), ReadResources(desiredPod))];
+        SetupDifference[] differences = [.. SetupDifference.FindBetween(ReadOwnResources(), ReadResources(desiredPod))];
         change = change.With(differences, null);
 
         // After a resize that the kubelet has refused, the container has other resources than its specification.
@@ -232,10 +232,16 @@ internal sealed class PodComparison(
                 .Map("resources", field)
                 .Keys.All(runningContainer.Map("resources", field).ContainsKey)
         );
+        JsonObject runningResources = runningContainer.Copy("resources");
+        if (observedPod.CpuLoan is { } loan && runningResources["resources"] is JsonObject amounts)
+        {
+            runningResources["resources"] = loan.RemoveFrom(amounts);
+        }
+
         change = change with
         {
             Resources = FindConsulContainer(desiredPod).Copy("resources"),
-            RunningResources = canRestore ? runningContainer.Copy("resources") : null,
+            RunningResources = canRestore ? runningResources : null,
             Update = change.Update with
             {
                 LimitsMemory = LowersMemoryLimit(runningContainer, FindConsulContainer(desiredPod)),
@@ -263,9 +269,13 @@ internal sealed class PodComparison(
     private static decimal? FindMemoryLimit(JsonElement container) =>
         Quantity.Parse(container.TextOrNull("resources", "limits", "memory"));
 
-    private ServerSetup ReadResources(JsonElement owner)
+    private ServerSetup ReadOwnResources() => Flatten(JsonSerializer.Deserialize<JsonElement>(observedPod.Resources));
+
+    private ServerSetup ReadResources(JsonElement owner) =>
+        Flatten(FindConsulContainer(owner).Find("resources") ?? default);
+
+    private static ServerSetup Flatten(JsonElement resources)
     {
-        JsonElement resources = FindConsulContainer(owner).Find("resources") ?? default;
         var values = new Dictionary<SetupKey, string>();
         foreach ((string field, string text) in resources.Map())
         {

@@ -10,6 +10,8 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     // The command makes the kubelet check the Pod once a second, so a resize that takes this long counts as failed.
     private static readonly TimeSpan ResizeTimeout = TimeSpan.FromSeconds(20);
 
+    public string FieldManager { get; init; } = KubernetesApi.FieldManager;
+
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
     public Task<bool> WriteAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
     {
@@ -20,7 +22,14 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             ["metadata"] = new JsonObject { ["uid"] = pod.Uid },
             ["spec"] = new JsonObject { ["containers"] = new JsonArray(container) },
         };
-        return cluster.Api.TrySetPodResourcesAsync(workload.Namespace, pod.Name, patch, dryRun, cancellationToken);
+        return cluster.Api.TrySetPodResourcesAsync(
+            workload.Namespace,
+            pod.Name,
+            patch,
+            FieldManager,
+            dryRun,
+            cancellationToken
+        );
     }
 
     /// <returns>The update with its obstacle or its rejection. Null if nothing speaks against the resources.</returns>

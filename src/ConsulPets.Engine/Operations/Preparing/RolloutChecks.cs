@@ -442,7 +442,8 @@ internal sealed class RolloutChecks(
         ObservedServices? services =
             plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
         IEnumerable<string> serviceNotes = services is null ? [] : ServiceMembership.GetNotes(view.Set, services);
-        return new RolloutFinding { Notes = [.. serviceNotes, .. Applications.GetNotes()] };
+        IEnumerable<string> backOffNotes = InPlaceRules.GetBackOffNotes(view, plan.RestartsInPlace);
+        return new RolloutFinding { Notes = [.. backOffNotes, .. serviceNotes, .. Applications.GetNotes()] };
     }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)

@@ -53,6 +53,9 @@ internal static class FailedSteps
         {
             OperationStepKind.ReturnToService => outcome.Error == ErrorId.AdmissionWouldRestart,
             OperationStepKind.LeaveService or OperationStepKind.RestoreSelector => IsObstacle(outcome.Error),
+            OperationStepKind.LendCpu => outcome.Error != ErrorId.AdmissionCausedRestart,
+            OperationStepKind.RestoreCpu => IsObstacle(outcome.Error)
+                || outcome.Error is ErrorId.AdmissionWouldRestart or ErrorId.KubernetesRequestFailed,
             _ => false,
         };
     }

@@ -34,6 +34,9 @@ internal sealed record ServerUpdate(IReadOnlyList<UpdateRequirement> Requirement
     /// <summary>Whether the memory limit gets lower, or is new. That can kill the server.</summary>
     public bool LimitsMemory { get; init; }
 
+    /// <summary>The CPU that the server can get for a restart in place. Null if it gets none.</summary>
+    public CpuLoan? CpuLoan { get; init; }
+
     /// <summary>Why Consul cannot restart inside the Pod. Null if it can, or if only its resources change.</summary>
     public string? RestartObstacle { get; init; }
 

@@ -51,6 +51,36 @@ internal static class InPlaceRules
         return wouldRestartInPlace != (stop.Kind == OperationStepKind.RestartInPlace);
     }
 
+    /// <summary>Returns what the plan says about the servers whose next start the kubelet can delay.</summary>
+    public static IEnumerable<string> GetBackOffNotes(OperationView view, IReadOnlyList<string> restartedServers)
+    {
+        ObservedPod[] pods = [.. view.Pods.Where(pod => restartedServers.Contains(pod.Name) && CanBackOff(view, pod))];
+        if (pods.Length == 0)
+        {
+            yield break;
+        }
+
+        TimeSpan remainingTime = pods.Max(static pod => pod.LastStopped!.Value) + BackOffReset - view.Set.ObservedAt;
+        string names = Phrases.List([.. pods.Select(static pod => pod.Name)]);
+        yield return $"The kubelet can delay the start of {names} by 10 s or more, because of a restart in the last "
+            + "ten minutes. Clients that hold locks through such a server can then lose them. "
+            + $"To avoid that, wait {Phrases.Count((int)Math.Ceiling(remainingTime.TotalMinutes), "minute")}.";
+    }
+
+    // The kubelet counts the restarts of each image. The first start of a container is none.
+    private static bool CanBackOff(OperationView view, ObservedPod pod)
+    {
+        bool returnsToImage =
+            pod is { Restarts: > 1, LastInPlaceRestart.Image: { } previousImage }
+            && previousImage
+                .Split(' ')[0]
+                .EndsWith(view.Operation.Image ?? view.Workload.Image, StringComparison.Ordinal);
+        return HasStoppedRecently(view, pod) && (returnsToImage || view.FindUpdate(pod) is { ChangesImage: false });
+    }
+
+    private static bool HasStoppedRecently(OperationView view, ObservedPod pod) =>
+        pod.LastStopped is { } stopTime && view.Set.ObservedAt - stopTime < BackOffReset;
+
     private static string? FindServerObstacle(OperationView view, ObservedPod pod)
     {
         if (!pod.Running)
@@ -79,8 +109,7 @@ internal static class InPlaceRules
             return "it is not a healthy voter";
         }
 
-        bool stoppedRecently = pod.LastStopped is { } stopTime && view.Set.ObservedAt - stopTime < BackOffReset;
-        bool wouldBackOff = pod.Restarts >= MaxRestarts && stoppedRecently && !update.ChangesImage;
+        bool wouldBackOff = pod.Restarts >= MaxRestarts && HasStoppedRecently(view, pod) && !update.ChangesImage;
         return wouldBackOff ? "the kubelet would delay another restart" : null;
     }
 

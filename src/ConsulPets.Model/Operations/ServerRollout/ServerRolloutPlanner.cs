@@ -156,8 +156,12 @@ internal sealed class ServerRolloutPlanner
             return transfer;
         }
 
-        // A leader leaves its Service before the transfer, so that the nodes notice it meanwhile.
-        return ServiceMembership.RemoveServer(view, pod) ?? transfer ?? TemporarySettings.PauseCleanup(view);
+        // A leader leaves its Service before the transfer, so that the nodes notice it meanwhile. The kubelet
+        // applies the loan in that time too.
+        return ServiceMembership.RemoveServer(view, pod)
+            ?? CpuLending.Lend(view, pod)
+            ?? transfer
+            ?? TemporarySettings.PauseCleanup(view);
     }
 
     private bool NeedsPreparation()
