@@ -7,7 +7,7 @@
 #
 # The role can read all Secrets of its namespaces, because Kubernetes cannot limit a permission to a pattern of names. An account that can use pods/proxy
 # or pods/portforward can send any request to Consul. Only ACLs protect Consul from such an account.
-# The verb list for Secrets is only needed to compare a set with the values of its Helm release.
+# The verb list for Secrets is only needed to read the values and the state of a Helm release.
 #
 # Enable-ConsulBackup, Test-ConsulSnapshot, Test-ConsulUpgrade, Restore-ConsulSnapshot, Update-ConsulCA, and Repair-ConsulQuorum create Pods or run commands in
 # them. With these permissions, an account can use every volume and service account of the namespace. If you do not need these commands, remove the rules for

@@ -11,6 +11,7 @@ $PSDefaultParameterValues['Invoke-RestMethod:NoProxy'] = $true
 $PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath'] = Split-Path $env:KUBECONFIG
 $PSDefaultParameterValues['Undo-ConsulPetSet:SnapshotPath'] = Split-Path $env:KUBECONFIG
 $PSDefaultParameterValues['Restore-ConsulSnapshot:PreviousPath'] = Split-Path $env:KUBECONFIG
+$PSDefaultParameterValues['Repair-ConsulQuorum:Path'] = Split-Path $env:KUBECONFIG
 
 # New servers use shorter timers than Consul's defaults, so that commands finish sooner.
 $PSDefaultParameterValues['New-ConsulPetSet:ServerConfig'] = @{
