@@ -257,6 +257,11 @@ internal sealed partial class ConsulClient
     // If the mesh is off, a request about its CA writes an error to the server's log.
     private async Task<bool> IsMeshOffAsync(CancellationToken cancellationToken)
     {
+        if (Server?.Settings.GetValueOrDefault("ConnectEnabled") is { } isEnabled)
+        {
+            return isEnabled == "false";
+        }
+
         JsonElement? self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
         return self?.Find("DebugConfig", "ConnectEnabled") is { ValueKind: JsonValueKind.False };
     }

@@ -46,6 +46,12 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
+        // Without ACLs, the request writes an error to the server's log.
+        if (Server?.Settings.GetValueOrDefault("ACLsEnabled") == "false")
+        {
+            return true;
+        }
+
         ConsulResponse response = await RequestOwnTokenAsync(cancellationToken);
         if (AclsAreOff(response))
         {

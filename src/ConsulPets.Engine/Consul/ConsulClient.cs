@@ -14,6 +14,12 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <summary>The agent's Pod or address.</summary>
     public string Name => agent.Name;
 
+    /// <summary>
+    /// What the server has just reported about itself. Its settings save requests, which are expensive for a server
+    /// with little CPU.
+    /// </summary>
+    public ObservedServer? Server { get; init; }
+
     /// <summary>The bytes of JSON that this client has read.</summary>
     public long ReceivedBytes => receivedBytes;
 

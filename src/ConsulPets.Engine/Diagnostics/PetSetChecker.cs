@@ -82,17 +82,18 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             };
         }
 
-        if (ColdStart || Deep)
-        {
-            surroundings = surroundings with { ColdStart = await reader.ProbeColdStartAsync(Deep, cancellationToken) };
-        }
-
         if (Deep)
         {
+            // Both wait for Pods. Each must have deleted its Pods before an error of the other one ends the command.
+            Task<ObservedStart> coldStart = reader.ProbeColdStartAsync(isDeep: true, cancellationToken);
+            Task<Result<ObservedApplications>> applications = new ApplicationProbe(cluster, observation).RunAsync(
+                cancellationToken
+            );
+            await Task.WhenAll(coldStart, applications);
             var deepResults = new ObservedDeep
             {
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
-                Applications = await new ApplicationProbe(cluster, observation).RunAsync(cancellationToken),
+                Applications = await applications,
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
                 Mesh = await new MeshChecker(cluster).FindFaultsAsync(observation, cancellationToken),
                 LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(
@@ -103,9 +104,17 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             // The test writes come last, so that the metrics above do not count them.
             surroundings = surroundings with
             {
+                ColdStart = await coldStart,
                 Deep = deepResults,
                 WriteProbes = await new WriteProbe(cluster, observation).RunAsync(cancellationToken),
                 Signing = await new SigningProbe(cluster, observation).RunAsync(surroundings.MeshCA, cancellationToken),
+            };
+        }
+        else if (ColdStart)
+        {
+            surroundings = surroundings with
+            {
+                ColdStart = await reader.ProbeColdStartAsync(isDeep: false, cancellationToken),
             };
         }
 

@@ -129,8 +129,8 @@ internal sealed partial class KubernetesApi
     /// <summary>
     /// Changes the resources of a running Pod, with a strategic merge patch. Admission can change nothing else here.
     /// </summary>
-    /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
-    public async Task<bool> TrySetPodResourcesAsync(
+    /// <returns>The resized Pod. Null if it no longer exists, or if the cluster cannot resize Pods.</returns>
+    public async Task<JsonElement?> TrySetPodResourcesAsync(
         string namespaceName,
         string name,
         JsonObject patch,
@@ -150,11 +150,11 @@ internal sealed partial class KubernetesApi
         );
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
-            return false;
+            return null;
         }
 
-        await ReadAsync(new KubernetesCall("patch", "pods/resize", namespaceName, name), response, cancellationToken);
-        return true;
+        var call = new KubernetesCall("patch", "pods/resize", namespaceName, name);
+        return await ReadAsync(call, response, cancellationToken);
     }
 
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>

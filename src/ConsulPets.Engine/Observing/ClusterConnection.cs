@@ -65,12 +65,15 @@ internal sealed record ClusterConnection(KubernetesApi Api)
 
     public PetSetObserver Observer => new(this);
 
-    public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
+    public ConsulClient Agent(PetSetObservation set, ObservedPod pod) =>
+        Agent(set.Workload, pod, set.Servers.FirstOrDefault(server => server.Pod == pod.Name));
+
+    public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod, ObservedServer? server = null)
     {
         OnUsed?.Invoke(workload);
         AgentConnection connection = Route?.Connect(workload, pod)
             ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null);
-        return new ConsulClient(connection);
+        return new ConsulClient(connection) { Server = server };
     }
 
     public PodCommand CreatePodCommand(ObservedWorkload workload, ObservedPod pod) =>
@@ -85,7 +88,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
 
     /// <summary>Returns the agent that responded for an observation.</summary>
     public ConsulClient Agent(PetSetObservation observation) =>
-        Agent(observation.Workload, ReadOrder.GetRespondingPod(observation));
+        Agent(observation, ReadOrder.GetRespondingPod(observation));
 
     /// <summary>Returns the sessions of all nodes. Null if they cannot be read.</summary>
     public Task<IReadOnlyList<ObservedSession>?> ReadSessionsAsync(

@@ -131,7 +131,7 @@ internal static class WorkloadReader
             pod.TextOrNull("metadata", "annotations", CpuLoan.AnnotationName)
         );
         string resources = container.Find("resources")?.GetRawText() ?? "{}";
-        JsonObject? ownResources = loan?.RemoveFrom(JsonNode.Parse(resources)!.AsObject());
+        JsonObject? ownResources = loan?.RemoveFrom(JsonNode.Parse(resources)!);
         return new ObservedPod
         {
             Name = pod.Name(),
@@ -168,7 +168,7 @@ internal static class WorkloadReader
             Container = containerName,
             Resources = ownResources?.ToJsonString() ?? resources,
             CpuLoan = loan,
-            HasLentCpu = ownResources is not null && !JsonNode.DeepEquals(ownResources, JsonNode.Parse(resources)),
+            HasLentCpu = ownResources is not null,
             MemoryLimit = ConsulContainer.FindMemoryLimit(pod, container, status),
             HasStartGuard = pod.Find("metadata", "annotations", ServerStart.Annotation) is not null,
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,

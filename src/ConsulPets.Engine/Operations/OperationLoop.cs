@@ -37,6 +37,7 @@ internal sealed class OperationLoop(
     );
     private readonly CauseWatch causeWatch = new(cluster);
     private readonly SelectorWatch selectorWatch = new(cluster, rollout.Workload);
+    private readonly ProbeReminder probeReminder = new(cluster, rollout.Workload);
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
     private LeaderDiagnosis? leaderDiagnosis;
@@ -237,6 +238,11 @@ internal sealed class OperationLoop(
                 },
                 cancellationToken
             );
+        }
+
+        if (InPlaceRestartPrecondition.FindUnprobedPod(observation) is { } unprobedPod)
+        {
+            await probeReminder.RemindAsync(unprobedPod, cancellationToken);
         }
 
         return StepResult.Wait(decision.Message) with

@@ -44,16 +44,16 @@ public sealed class BenchmarkScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Benchmarks_of_the_page_and_of_the_import_run(ClusterKind cluster)
+    public void Benchmarks_of_reads_and_of_the_import_run(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "benchpage");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", "-Replicas 1");
 
-        string page = Run(ns, $"page.ps1 -Namespace {ns.Name} -Name consul -Runs 1");
+        string reads = Run(ns, $"reads.ps1 -Namespace {ns.Name} -Name consul -Runs 1 -Only Diagnostic");
         string startup = Run(ns, $"startup.ps1 -Folder '{Repository.Root}' -Runs 1");
 
-        Assert.Matches(@"ratio \d.*, \d+ words", page);
+        Assert.Matches(@"Get-ConsulDiagnostic +[1-9]\d* +[1-9]", reads);
         Assert.Matches(@"Import +: [1-9]", startup);
     }
 

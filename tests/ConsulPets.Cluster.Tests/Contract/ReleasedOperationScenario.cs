@@ -19,10 +19,18 @@ public sealed class ReleasedOperationScenario
         "in-place",
         "protect",
         "reload",
+        "management-token",
     ];
 
     // No command was killed in the first two. The rotations store their progress in Secrets.
-    private static readonly string[] NamesWithoutOperation = ["daemonset", "open", "certificate", "ca"];
+    private static readonly string[] NamesWithoutOperation =
+    [
+        "daemonset",
+        "open",
+        "certificate",
+        "ca",
+        "management-token",
+    ];
 
     public static IEnumerable<object[]> Situations =>
         from version in (IEnumerable<string>)StoredSituation.Versions

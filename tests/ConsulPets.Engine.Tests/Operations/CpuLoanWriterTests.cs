@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ConsulPets.Engine.Observing;
 using ConsulPets.Engine.Operations;
 
@@ -22,17 +23,17 @@ public sealed class CpuLoanWriterTests
         """;
 
     [Theory]
-    [InlineData("Guaranteed", "100m")]
-    [InlineData("Burstable", null)]
-    public void Loan_keeps_the_QoS_class(string qosClass, string? raisedRequest) =>
-        Assert.Equal(new("500m", "100m", raisedRequest), CpuLoanWriter.FindLoan(Changed("Guaranteed", qosClass)));
+    [InlineData("Guaranteed", "500m")]
+    [InlineData("Burstable", "100m")]
+    public void Loan_keeps_the_QoS_class(string qosClass, string request) =>
+        Assert.Equal(new("500m", request), CpuLoanWriter.FindLoan(Changed("Guaranteed", qosClass))?.Lent);
 
     [Theory]
     [InlineData("100m", "500m")]
     [InlineData("100m", "2")]
     [InlineData("\"limits\"", "\"other\"")]
     [InlineData("NotRequired", "RestartContainer")]
-    [InlineData("\"priority\": 0", "\"priority\": 2000000000")]
+    [InlineData("\"priority\": 0", "\"priority\": 1000")]
     public void Pod_gets_no_loan_that_it_does_not_need_or_that_would_stop_a_container(string text, string other) =>
         Assert.Null(CpuLoanWriter.FindLoan(Changed(text, other)));
 
@@ -42,13 +43,15 @@ public sealed class CpuLoanWriterTests
     [InlineData("700m", "700m", false)]
     public void Own_resources_of_a_Pod_leave_out_only_the_lent_amount(string amount, string ownAmount, bool isLent)
     {
-        string record = JsonSerializer.Serialize("""{"amount":"500m","limit":"100m","request":"100m"}""");
+        string record = JsonSerializer.Serialize(
+            """{"own":{"limit":"100m","request":"100m"},"lent":{"limit":"500m","request":"500m"}}"""
+        );
         string json = Pod.Replace("100m", amount, StringComparison.Ordinal)
             .Replace("{}", $$"""{"consulpets.io/cpu-loan": {{record}}}""", StringComparison.Ordinal);
 
         ObservedPod pod = WorkloadReader.ParsePod(JsonElement.Parse(json));
 
-        Assert.Equal($$$"""{"limits":{"cpu":"{{{ownAmount}}}"},"requests":{"cpu":"{{{ownAmount}}}"}}""", pod.Resources);
+        Assert.Equal(new(ownAmount, ownAmount), CpuAmounts.From(JsonNode.Parse(pod.Resources)!));
         Assert.Equal(isLent, pod.HasLentCpu);
     }
 

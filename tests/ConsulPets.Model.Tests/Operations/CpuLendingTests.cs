@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
 
@@ -6,7 +7,7 @@ namespace ConsulPets.Model.Tests.Operations;
 public class CpuLendingTests
 {
     private static readonly OperationRequest Restart = new() { Kind = OperationKind.Restart, InPlace = true };
-    private static readonly CpuLoan Loan = new("500m", "100m", "100m");
+    private static readonly CpuLoan Loan = new(new("100m", "100m"), new("500m", "500m"));
 
     [Fact]
     public void Each_server_has_its_loan_only_for_its_own_restart()
@@ -57,6 +58,18 @@ public class CpuLendingTests
     }
 
     [Fact]
+    public void Pod_that_was_resized_since_the_plan_gets_no_loan()
+    {
+        OperationObservation observation = Started(Given.Healthy());
+        string resources = Loan.Lent.ApplyTo(new JsonObject()).ToJsonString();
+        PetSetObservation set = observation.Set.Pod("consul-2", pod => pod with { Resources = resources });
+
+        OperationStep? step = OperationPlanner.Decide(Restart, observation with { Set = set }).Step;
+
+        Assert.Equal(OperationStepKind.RestartInPlace, step?.Kind);
+    }
+
+    [Fact]
     public void Failing_run_ends_its_loan() =>
         Assert.Equal(OperationStepKind.RestoreCpu, OperationPlanner.FindCancellationStep(Restart, Started(Lent))?.Kind);
 
@@ -102,6 +115,8 @@ public class CpuLendingTests
 
     private static OperationObservation Observe(PetSetObservation set)
     {
+        string resources = Loan.Own.ApplyTo(new JsonObject()).ToJsonString();
+        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Resources = resources })] };
         OperationObservation observation = Given.Observation(set);
         ServerUpdate update = ServerUpdate.Create(UpdateMethod.Restart, "it must") with { CpuLoan = Loan };
         return observation with

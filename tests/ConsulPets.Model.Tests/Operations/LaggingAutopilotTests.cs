@@ -33,6 +33,23 @@ public sealed class LaggingAutopilotTests : RestartTest
     }
 
     [Fact]
+    public void Voter_counts_if_the_kubelet_reports_it_as_unready_just_after_its_restart()
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", static pod =>
+                pod with
+                {
+                    Ready = false,
+                    ReadyChanged = Given.Now.AddSeconds(-4),
+                    Containers = [new(pod.Container, false, Given.Now.AddSeconds(-5), 1, null, null)],
+                }
+            );
+
+        Assert.Equal(3, Voters.FindCounting(set).Length);
+    }
+
+    [Fact]
     public void Restart_continues_if_there_is_a_spare_voter() => AssertStops(Lose(Given.Healthy(5), "consul-1"));
 
     [Fact]

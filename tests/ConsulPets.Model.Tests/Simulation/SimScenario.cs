@@ -117,7 +117,7 @@ internal sealed record SimScenario
 
     public bool HasServiceLabel => Seed % 19 < 6;
 
-    public CpuLoan? CpuLoan => Seed % 23 < 8 ? new CpuLoan("500m", "100m", null) : null;
+    public CpuLoan? CpuLoan => Seed % 23 < 8 ? new CpuLoan(new(null, null), new("500m", null)) : null;
 
     public SimInterruption? Interruption { get; init; }
 

@@ -24,6 +24,13 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
         return preview is not null && await SendAsync(preview, patch, cancellationToken);
     }
 
+    /// <inheritdoc cref="PatchAsync"/>
+    public Task<bool> AnnotateAsync(string uid, JsonObject annotations, CancellationToken cancellationToken)
+    {
+        var metadata = new JsonObject { ["uid"] = uid, ["annotations"] = annotations };
+        return PatchAsync(new JsonObject { ["metadata"] = metadata }, cancellationToken);
+    }
+
     /// <summary>Returns the result of a dry run. Null if the Pod no longer exists.</summary>
     public async Task<PodPreview?> PreviewAsync(JsonObject patch, CancellationToken cancellationToken)
     {

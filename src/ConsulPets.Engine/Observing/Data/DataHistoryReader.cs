@@ -96,7 +96,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
                 : ReadOrder.GetHealthyPods(set);
         ServerResults<DataOrigin> origins = await cluster.ReadFromPodsAsync<DataOrigin>(
             pods,
-            async (pod, timeoutToken) => await cluster.Agent(workload, pod).ReadOriginAsync(timeoutToken),
+            async (pod, timeoutToken) => await cluster.Agent(set, pod).ReadOriginAsync(timeoutToken),
             cancellationToken
         );
         return origins.Items;

@@ -9,17 +9,18 @@ internal sealed class CpuLoanWriter(ClusterConnection cluster, ObservedWorkload 
     // Less than a whole core, which the static CPU manager would have to reserve.
     private const string Amount = "500m";
 
-    // The kubelet can evict other Pods to make room for a Pod with this priority.
-    private const long CriticalPriority = 2_000_000_000;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan DryRunTimeout = TimeSpan.FromSeconds(2);
+    private readonly PodResourceWriter resourceWriter = new(cluster, workload, pod)
+    {
+        FieldManager = CpuLoan.FieldManager,
+    };
 
-    /// <summary>Returns the loan that a Pod can get without a restart and in its QoS class. Null if none.</summary>
+    /// <summary>Returns the loan that keeps a Pod's QoS class, and stops no container. Null if there is none.</summary>
     public static CpuLoan? FindLoan(JsonElement podJson)
     {
-        ObservedPod pod = WorkloadReader.ParsePod(podJson);
-        JsonNode resources = JsonNode.Parse(pod.Resources)!;
-        if ((string?)resources["limits"]?["cpu"] is not { } limit || Quantity.Parse(limit) >= Quantity.Parse(Amount))
+        var own = CpuAmounts.From(JsonNode.Parse(WorkloadReader.ParsePod(podJson).Resources)!);
+        if (own.Limit is null || Quantity.Parse(own.Limit) >= Quantity.Parse(Amount))
         {
             return null;
         }
@@ -31,12 +32,14 @@ internal sealed class CpuLoanWriter(ClusterConnection cluster, ObservedWorkload 
                 policy.Text("resourceName") == "cpu" && policy.Text("restartPolicy") == "RestartContainer"
             );
         bool raisesRequest = podJson.Text("status", "qosClass") == "Guaranteed";
-        bool canEvict = raisesRequest && podJson.Number("spec", "priority") >= CriticalPriority;
-        string? request = raisesRequest ? (string?)resources["requests"]?["cpu"] : null;
-        return wouldRestart || canEvict ? null : new CpuLoan(Amount, limit, request);
+
+        // Kubernetes can evict Pods of a lower priority to make room for a larger request.
+        bool canEvict = raisesRequest && podJson.Number("spec", "priority") > 0;
+        var lent = new CpuAmounts(Amount, raisesRequest ? Amount : own.Request);
+        return wouldRestart || canEvict ? null : new CpuLoan(own, lent);
     }
 
-    /// <summary>Returns the loan if the API server accepts it in a dry run. Otherwise, null.</summary>
+    /// <summary>Returns the loan if the API server accepts it unchanged in a dry run. Otherwise, null.</summary>
     public async Task<CpuLoan?> DryRunAsync(JsonElement podJson, CancellationToken cancellationToken)
     {
         if (FindLoan(podJson) is not { } loan)
@@ -44,54 +47,72 @@ internal sealed class CpuLoanWriter(ClusterConnection cluster, ObservedWorkload 
             return null;
         }
 
-        using var deadline = new Deadline(DryRunTimeout, cancellationToken);
-        try
-        {
-            return await ResizeAsync(loan.AddTo(OwnResources), dryRun: true, deadline.Token) ? loan : null;
-        }
-        catch (Exception exception)
-            when (exception is ConsulPetsException or OperationCanceledException
-                && !cancellationToken.IsCancellationRequested
-            )
-        {
-            cluster.OnVerbose?.Invoke($"cannot lend {pod.Name} CPU for its restart: {exception.Message}");
-            return null;
-        }
+        JsonElement? result = null;
+        await cluster.RunOptionalAsync(
+            async timeoutToken => result = await ResizeAsync(loan.Lent, dryRun: true, timeoutToken),
+            cancellationToken,
+            Timeout
+        );
+        return result is { } resizedPod && HasOnlyLoan(podJson, resizedPod, loan) ? loan : null;
     }
 
+    /// <summary>Gives the Pod its loan, or leaves it as it was if the kubelet does not apply the loan at once.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> LendAsync(CpuLoan loan, CancellationToken cancellationToken) =>
-        await RecordAsync(loan, cancellationToken)
-        && await ResizeAsync(loan.AddTo(OwnResources), dryRun: false, cancellationToken);
+    public async Task<bool> LendAsync(CpuLoan loan, CancellationToken cancellationToken)
+    {
+        if (!await RecordAsync(loan, cancellationToken))
+        {
+            return false;
+        }
+
+        await ResizeAsync(loan.Lent, dryRun: false, cancellationToken);
+
+        // A container that stops during its resize can fail to start again (kubernetes#138760).
+        if (await resourceWriter.FindDelayAsync(Timeout, cancellationToken) is not { } delay)
+        {
+            return true;
+        }
+
+        cluster.OnVerbose?.Invoke($"{pod.Name} restarts with its own CPU: {delay}");
+        await ResizeAsync(loan.Own, dryRun: false, cancellationToken);
+        return await RecordAsync(null, cancellationToken);
+    }
 
     /// <returns>False if the Pod no longer exists.</returns>
     public async Task<bool> RestoreAsync(CancellationToken cancellationToken)
     {
         if (pod.HasLentCpu)
         {
-            await ResizeAsync(OwnResources, dryRun: false, cancellationToken);
+            await ResizeAsync(pod.CpuLoan!.Own, dryRun: false, cancellationToken);
         }
 
         return await RecordAsync(null, cancellationToken);
     }
 
-    private JsonObject OwnResources => JsonNode.Parse(pod.Resources)!.AsObject();
-
-    // The patch names only CPU, so that it cannot undo a change of the memory.
-    private Task<bool> ResizeAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
+    // Admission can change the amounts, or add the defaults of a LimitRange.
+    private static bool HasOnlyLoan(JsonElement podJson, JsonElement resizedPod, CpuLoan loan)
     {
-        var amounts = new JsonObject();
-        foreach (string field in (string[])["limits", "requests"])
-        {
-            if ((string?)resources[field]?["cpu"] is { } amount)
+        string consul = ConsulContainer.Find(podJson.GetProperty("spec")).Text("name");
+        return podJson
+            .Items("spec", "containers")
+            .Zip(resizedPod.Items("spec", "containers"))
+            .All(pair =>
             {
-                amounts[field] = new JsonObject { ["cpu"] = amount };
-            }
-        }
-
-        var writer = new PodResourceWriter(cluster, workload, pod) { FieldManager = CpuLoan.FieldManager };
-        return writer.WriteAsync(new JsonObject { ["resources"] = amounts }, dryRun, cancellationToken);
+                JsonNode before = pair.First.Copy("resources")["resources"] ?? new JsonObject();
+                JsonNode after = pair.Second.Copy("resources")["resources"] ?? new JsonObject();
+                return JsonNode.DeepEquals(
+                    after,
+                    pair.First.Text("name") == consul ? loan.Lent.ApplyTo(before) : before
+                );
+            });
     }
+
+    private Task<JsonElement?> ResizeAsync(CpuAmounts amounts, bool dryRun, CancellationToken cancellationToken) =>
+        resourceWriter.PatchAsync(
+            new JsonObject { ["resources"] = amounts.ApplyTo(new JsonObject()) },
+            dryRun,
+            cancellationToken
+        );
 
     private Task<bool> RecordAsync(CpuLoan? loan, CancellationToken cancellationToken)
     {
@@ -99,10 +120,10 @@ internal sealed class CpuLoanWriter(ClusterConnection cluster, ObservedWorkload 
         {
             [CpuLoan.AnnotationName] = loan is null ? null : OperationAnnotation.Write(loan),
         };
-        var patch = new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["uid"] = pod.Uid, ["annotations"] = annotations },
-        };
-        return new ServerPodWriter(cluster.Api, workload, pod.Name).PatchAsync(patch, cancellationToken);
+        return new ServerPodWriter(cluster.Api, workload, pod.Name).AnnotateAsync(
+            pod.Uid,
+            annotations,
+            cancellationToken
+        );
     }
 }

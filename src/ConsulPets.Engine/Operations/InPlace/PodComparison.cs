@@ -233,9 +233,9 @@ internal sealed class PodComparison(
                 .Keys.All(runningContainer.Map("resources", field).ContainsKey)
         );
         JsonObject runningResources = runningContainer.Copy("resources");
-        if (observedPod.CpuLoan is { } loan && runningResources["resources"] is JsonObject amounts)
+        if (runningResources["resources"] is { } amounts && observedPod.CpuLoan?.RemoveFrom(amounts) is { } ownAmounts)
         {
-            runningResources["resources"] = loan.RemoveFrom(amounts);
+            runningResources["resources"] = ownAmounts;
         }
 
         change = change with

@@ -13,7 +13,11 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     public string FieldManager { get; init; } = KubernetesApi.FieldManager;
 
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
-    public Task<bool> WriteAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
+    public async Task<bool> WriteAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken) =>
+        await PatchAsync(resources, dryRun, cancellationToken) is not null;
+
+    /// <returns>The resized Pod. Null if it no longer exists, or if the cluster cannot resize Pods.</returns>
+    public Task<JsonElement?> PatchAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
     {
         JsonObject container = resources.DeepClone().AsObject();
         container["name"] = pod.Container;
@@ -92,15 +96,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     /// </returns>
     public async Task<ConsulPetsException?> WaitAsync(Func<int, Task> touchPod, CancellationToken cancellationToken)
     {
-        long startedAt = cluster.Clock.GetTimestamp();
-        int touchCount = 0;
-        JsonElement? podJson = null;
-        ResizeProblem? problem = null;
-        var waiter = new ClusterWaiter(cluster.Clock, ResizeTimeout)
-        {
-            PollInterval = static () => TimeSpan.FromMilliseconds(50),
-        };
-        await waiter.TryWaitAsync(CheckAsync, cancellationToken);
+        (JsonElement? podJson, ResizeProblem? problem) = await PollAsync(ResizeTimeout, touchPod, cancellationToken);
         if (problem is null)
         {
             return null;
@@ -114,6 +110,28 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
             Advice.Run("To see the Events of the Pod", $"kubectl describe pod {pod.Name}"),
             pod.Name
         );
+    }
+
+    /// <summary>Returns why the container lacks the resources of its Pod after a short wait. Null if it has them.</summary>
+    public async Task<string?> FindDelayAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        (await PollAsync(timeout, static _ => Task.CompletedTask, cancellationToken)).Problem?.Message;
+
+    private async Task<(JsonElement? Pod, ResizeProblem? Problem)> PollAsync(
+        TimeSpan timeout,
+        Func<int, Task> touchPod,
+        CancellationToken cancellationToken
+    )
+    {
+        long startedAt = cluster.Clock.GetTimestamp();
+        int touchCount = 0;
+        JsonElement? podJson = null;
+        ResizeProblem? problem = null;
+        var waiter = new ClusterWaiter(cluster.Clock, timeout)
+        {
+            PollInterval = static () => TimeSpan.FromMilliseconds(50),
+        };
+        await waiter.TryWaitAsync(CheckAsync, cancellationToken);
+        return (podJson, problem);
 
         async Task<string?> CheckAsync()
         {

@@ -36,17 +36,31 @@ internal sealed record RolloutContext(
     /// them.
     /// </summary>
     public bool ChangesServers =>
-        DecisionAfterSelectorRestore.Kind != OperationDecisionKind.Done
+        DecisionAfterRestore.Kind != OperationDecisionKind.Done
         && View.Operation is not { Kind: OperationKind.Reset, NamedServers.Count: 0 };
 
     public ConsulPetPlan CreatePlan() =>
         OperationPreview.CreatePlan(View.Operation, View.Observation, updatedRevision: Template?.PodRevision);
 
-    // Restoring the selector of the Service changes no server.
-    private OperationDecision DecisionAfterSelectorRestore =>
-        View.Observation.Selector is null
-            ? FirstDecision
-            : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
+    // Restoring the selector of the Service or a CPU limit changes no server.
+    private OperationDecision DecisionAfterRestore
+    {
+        get
+        {
+            if (View.Observation.Selector is null && View.Set.Pods.All(static pod => pod.CpuLoan is null))
+            {
+                return FirstDecision;
+            }
+
+            ObservedPod[] pods = [.. View.Set.Pods.Select(static pod => pod with { CpuLoan = null })];
+            OperationObservation restored = View.Observation with
+            {
+                Selector = null,
+                Set = View.Set with { Pods = pods },
+            };
+            return OperationPlanner.Decide(View.Operation, restored);
+        }
+    }
 
     public static async Task<RolloutContext> ReadAsync(
         ClusterConnection cluster,

@@ -6,6 +6,8 @@ internal static class Voters
     // By then, Autopilot has noticed a server that hangs. A Pod that stays unready longer has only a failing probe.
     private static readonly TimeSpan AutopilotDelay = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan StatusDelay = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// Returns the voters that every source reports as working. Kubernetes and gossip notice a failure some seconds
     /// before Autopilot does.
@@ -42,9 +44,11 @@ internal static class Voters
 
         return FindPods(set, voter).Any(HasJustFailedProbe) ? $"{voter.Name} has just become unready" : null;
 
-        // A server that has restarted since is only waiting for its first probe.
+        // A server that has restarted is only waiting for its first probe. The kubelet can report that after the start.
         bool HasJustFailedProbe(ObservedPod pod) =>
-            !pod.Ready && !(pod.RunningSince >= pod.ReadyChanged) && set.ObservedAt - pod.ReadyChanged < AutopilotDelay;
+            !pod.Ready
+            && !(pod.ReadyChanged - pod.RunningSince <= StatusDelay)
+            && set.ObservedAt - pod.ReadyChanged < AutopilotDelay;
     }
 
     /// <summary>Returns whether gossip reports that a server has failed, is leaving, or has left.</summary>

@@ -63,6 +63,14 @@ internal static class InPlaceRestartPrecondition
             && observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: ReadResult.NoResponse }
         );
 
+    /// <summary>Returns a server that is back in its Service, and lacks only a run of its readiness probe.</summary>
+    public static ObservedPod? FindUnprobedPod(OperationObservation observation) =>
+        observation.Set.Pods.FirstOrDefault(pod =>
+            pod is { Ready: false, Running: true, IsOutsideService: false, LastInPlaceChange.IsComplete: true }
+            && pod.LastInPlaceRestart?.IsWithin(FailureDetectionTime, observation.Set.ObservedAt) == true
+            && observation.CaughtUpServers.Contains(pod.Name)
+        );
+
     /// <summary>Returns whether a server can be back from its restart in place at any moment.</summary>
     public static bool IsServerAboutToReturn(OperationObservation observation)
     {

@@ -1,8 +1,10 @@
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Operations;
 
 /// <summary>
 /// Raises a low CPU limit for a restart in place, so that the server is back before gossip reports it as failed. A
-/// rollout never depends on it: each step is tried once, and nothing waits for the kubelet.
+/// rollout never depends on it: each step is tried once.
 /// </summary>
 internal static class CpuLending
 {
@@ -12,9 +14,15 @@ internal static class CpuLending
         bool wasTried = view.Observation.Outcomes.Any(outcome =>
             outcome.Step.Kind == OperationStepKind.LendCpu && outcome.Step.Uid == pod.Uid
         );
-        return wasTried || pod.CpuLoan is not null || view.FindUpdate(pod)?.CpuLoan is null
-            ? null
-            : new OperationStep(OperationStepKind.LendCpu, pod.Name, "raise the CPU limit of") { Uid = pod.Uid };
+        if (wasTried || pod.CpuLoan is not null || view.FindUpdate(pod)?.CpuLoan is not { } loan)
+        {
+            return null;
+        }
+
+        // Somebody can have resized the Pod since the plan.
+        return CpuAmounts.From(JsonNode.Parse(pod.Resources)!) == loan.Own
+            ? new OperationStep(OperationStepKind.LendCpu, pod.Name, "raise the CPU limit of") { Uid = pod.Uid }
+            : null;
     }
 
     /// <summary>Returns the step that ends a loan. Null if there is none that this run can end.</summary>
@@ -40,5 +48,5 @@ internal static class CpuLending
 
     /// <summary>Returns what the plan says about the loan of a server.</summary>
     public static string Describe(CpuLoan loan) =>
-        $"with {loan.Amount} of CPU instead of {loan.Limit} until the server has caught up, if its node has room";
+        $"with {loan.Lent.Limit} of CPU instead of {loan.Own.Limit} until the server has caught up, if its node has room";
 }

@@ -67,7 +67,7 @@ internal static class InPlaceRules
             + $"To avoid that, wait {Phrases.Count((int)Math.Ceiling(remainingTime.TotalMinutes), "minute")}.";
     }
 
-    // The kubelet counts the restarts of each image. The first start of a container is none.
+    // The kubelet counts the restarts for each image and each amount of resources. The first start is no restart.
     private static bool CanBackOff(OperationView view, ObservedPod pod)
     {
         bool returnsToImage =
@@ -75,7 +75,9 @@ internal static class InPlaceRules
             && previousImage
                 .Split(' ')[0]
                 .EndsWith(view.Operation.Image ?? view.Workload.Image, StringComparison.Ordinal);
-        return HasStoppedRecently(view, pod) && (returnsToImage || view.FindUpdate(pod) is { ChangesImage: false });
+        ServerUpdate update = view.FindUpdate(pod)!;
+        bool repeatsStart = (returnsToImage || !update.ChangesImage) && !update.Requires(UpdateMethod.Resources);
+        return repeatsStart && HasStoppedRecently(view, pod);
     }
 
     private static bool HasStoppedRecently(OperationView view, ObservedPod pod) =>

@@ -40,6 +40,20 @@ public sealed class InPlaceRestartPreconditionTests
     }
 
     [Fact]
+    public void Kubelet_is_reminded_of_the_probe_only_for_a_server_that_has_just_caught_up()
+    {
+        PetSetObservation updated = Restarted.Reloaded(Server);
+        PetSetObservation unready = updated.Unready(Server);
+
+        Assert.Equal(Server, Find(unready.View().CaughtUp(Server)));
+        Assert.Null(Find(unready.View()));
+        Assert.Null(Find(updated.View().CaughtUp(Server)));
+        Assert.Null(Find(unready.Signaled(Server, 30).View().CaughtUp(Server)));
+
+        static string? Find(OperationView view) => InPlaceRestartPrecondition.FindUnprobedPod(view.Observation)?.Name;
+    }
+
+    [Fact]
     public void Server_is_verified_if_its_new_container_answers_and_has_caught_up()
     {
         Assert.True(IsVerified(Restarted.View().Reading(Server, Answered).CaughtUp(Server)));
