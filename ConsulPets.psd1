@@ -6,7 +6,7 @@
         'module/ConsulPets.Views.psd1'
     )
     # The only place that sets the version. Directory.Build.props reads it.
-    ModuleVersion        = '0.10.0'
+    ModuleVersion        = '0.11.0'
     GUID                 = '6d0a3c0e-5a3b-4c0e-9e1f-2b7c1f6f4a58'
     Author               = 'ConsulPets contributors'
     CompanyName          = 'ConsulPets'

@@ -143,11 +143,17 @@ if ((Get-Command Enable-ConsulBackup -ErrorAction Ignore)?.Parameters.Destinatio
         kubectl wait pod/store --namespace $namespace --for condition=Ready --timeout 120s
         $url = kubectl get pod store --namespace $namespace --output 'jsonpath=http://{.status.podIP}:8080'
         kubectl create secret generic backups --namespace $namespace --from-literal RCLONE_CONFIG_SAFE_TYPE=webdav --from-literal RCLONE_CONFIG_SAFE_URL=$url
-        Enable-ConsulBackup consul -Namespace $namespace -Destination safe:consul -DestinationSecret backups -KeepRemote 5
+        $waiver = (Get-Command Enable-ConsulBackup).Parameters.AllowUnencrypted ? @{ AllowUnencrypted = $true } : @{}
+        Enable-ConsulBackup consul -Namespace $namespace -Destination safe:consul -DestinationSecret backups -KeepRemote 5 @waiver
     }
 }
 if ((Get-Command Update-ConsulPetSet).Parameters.Canary) {
     Save-Situation reload $new "Update-ConsulPetSet consul -ServerConfig @{ log_level = 'DEBUG' }" { ($set = Get-Set).status.updateRevision -ne $set.status.currentRevision }
+}
+if (Get-Command Update-ConsulManagementToken -ErrorAction Ignore) {
+    Save-Situation management-token $secure 'Update-ConsulManagementToken consul' {
+        (kubectl get secrets --namespace $namespace --output json) -match '"next-token"'
+    }
 }
 
 if ($Only | Where-Object { 'roles' -like $_ }) {
