@@ -11,7 +11,7 @@ public sealed class DeepGateScenario
         using var set = new BrokenSet(TestCluster.Get(cluster), "deep", $"-Secure -Replicas 1 {ShortTimers}");
         using Shell reader = set.Ns.ReaderShell();
 
-        set.AssertApplications("Passed: .*consul-client:8501.*NXDOMAIN.*anonymous token");
+        set.AssertApplications("Passed: .*consul-client:8501.*NXDOMAIN.*New-ConsulToken -For Dns");
 
         Assert.Matches(
             "did not pass: .*Applications",

@@ -63,7 +63,7 @@ public sealed class PageScenario
 
         Assert.Matches(@"anything=\[hidden\]", page);
         Assert.Matches("server.extraConfig.ports.http=-1", page);
-        Assert.Matches("Helm values: ", pageOfReader.Split("## Not read")[1]);
+        Assert.Matches("Helm's state, objects, and values: ", pageOfReader.Split("## Not read")[1]);
         Assert.All([page, pageOfReader], static text =>
         {
             Assert.Matches("shop variables: SHOP_MODE", text);

@@ -10,10 +10,11 @@ namespace ConsulPets.Engine.Tests.Manifests;
 public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping())
 {
     [Theory]
-    [InlineData(new[] { 50 }, 0)]
-    [InlineData(new[] { 70 }, 1)]
-    [InlineData(new[] { 70, 1 }, 0)]
-    public async Task Newest_pending_revision_counts_as_the_source_for_an_hour(int[] agesInMinutes, int differenceCount)
+    [InlineData(new[] { 1 }, 3, 0)]
+    [InlineData(new[] { 70 }, 3, 0)]
+    [InlineData(new[] { 70, 1 }, 3, 0)]
+    [InlineData(new[] { 1 }, 4, 1)]
+    public async Task Values_of_a_pending_revision_are_no_drift(int[] agesInMinutes, int replicas, int differenceCount)
     {
         Lab.Set.Change(static set =>
         {
@@ -21,7 +22,7 @@ public sealed class PendingUpgradeTests() : FakeClusterTest(TestClock.Skipping()
             set["metadata"]!["annotations"] = new JsonObject { ["meta.helm.sh/release-name"] = "consul" };
         });
         string deployed = CreateSecretList(replicas: 5, agesInMinutes: [1000]);
-        string pending = CreateSecretList(replicas: 3, agesInMinutes);
+        string pending = CreateSecretList(replicas, agesInMinutes);
         Lab.Server.On("GET", ".*/secrets", call =>
             call.AnswerAsync(200, call.Request.Query.Contains("pending", StringComparison.Ordinal) ? pending : deployed)
         );

@@ -93,7 +93,7 @@ public sealed class CommandEventTests : FakeShellTest
         Assert.DoesNotContain(
             Directory.EnumerateFiles(Repository.PathOf("src", "ConsulPets"), "*.cs", SearchOption.AllDirectories),
             static file =>
-                Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "KeyEditCmdlet.cs")
+                Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "KeyCmdlet.Edits.cs")
                 && File.ReadAllText(file).Contains("await ConfirmAsync(", StringComparison.Ordinal)
                 && !File.ReadAllText(file).Contains(".RunWithEventsAsync(", StringComparison.Ordinal)
         );

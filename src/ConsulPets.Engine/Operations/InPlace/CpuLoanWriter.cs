@@ -56,7 +56,7 @@ internal sealed class CpuLoanWriter(ClusterConnection cluster, ObservedWorkload 
         return result is { } resizedPod && HasOnlyLoan(podJson, resizedPod, loan) ? loan : null;
     }
 
-    /// <summary>Gives the Pod its loan, or leaves it as it was if the kubelet does not apply the loan at once.</summary>
+    /// <summary>Gives the Pod its loan, and takes it back if the kubelet does not apply it at once.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
     public async Task<bool> LendAsync(CpuLoan loan, CancellationToken cancellationToken)
     {

@@ -112,7 +112,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
         );
     }
 
-    /// <summary>Returns why the container lacks the resources of its Pod after a short wait. Null if it has them.</summary>
+    /// <summary>Returns why the container still lacks its resources after a wait. Null if it has them.</summary>
     public async Task<string?> FindDelayAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         (await PollAsync(timeout, static _ => Task.CompletedTask, cancellationToken)).Problem?.Message;
 

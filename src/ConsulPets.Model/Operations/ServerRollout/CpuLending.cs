@@ -48,5 +48,6 @@ internal static class CpuLending
 
     /// <summary>Returns what the plan says about the loan of a server.</summary>
     public static string Describe(CpuLoan loan) =>
-        $"with {loan.Lent.Limit} of CPU instead of {loan.Own.Limit} until the server has caught up, if its node has room";
+        $"with {loan.Lent.Limit} of CPU instead of {loan.Own.Limit} until the server has caught up, "
+        + "if its node has room";
 }
