@@ -63,7 +63,8 @@ public sealed class PageScenario
 
         Assert.Matches(@"anything=\[hidden\]", page);
         Assert.Matches("server.extraConfig.ports.http=-1", page);
-        Assert.Matches("Helm's state, objects, and values: ", pageOfReader.Split("## Not read")[1]);
+        string unreadParts = pageOfReader.Split("## Not read")[1];
+        Assert.True(unreadParts.Contains("Helm release", StringComparison.Ordinal), unreadParts);
         Assert.All([page, pageOfReader], static text =>
         {
             Assert.Matches("shop variables: SHOP_MODE", text);

@@ -136,7 +136,7 @@ public sealed class ReleaseScenario
         string chart = CreateChart(ns, Injector);
         Upgrade(ns, chart, "--set=injectors=0");
         shell.Ok($"Wait-ConsulPetSet consul-server @kube -ns {ns.Name}");
-        Assert.Matches("Passed: .*as their manifests specify", $"{shell.One(components)}");
+        Assert.Matches("Skipped: .*as their manifests specify", $"{shell.One(components)}");
 
         Upgrade(ns, chart, "--set=injectors=1");
         kubectl.Run("scale deployment consul-connect-injector --replicas=0");

@@ -256,7 +256,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
 
         HelmRevision? newest = null;
         HelmRevision? earlier = null;
-        await reads.TryAsync("Helm's state, objects, and values", async token =>
+        await reads.TryAsync("Helm release", async token =>
         {
             var index = await ReleaseIndex.ListAsync(reads.Cluster.Api, namespaceName, name, token);
             ReleaseRevision[] revisions = [.. index[name]];

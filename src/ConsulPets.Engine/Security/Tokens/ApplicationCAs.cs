@@ -65,6 +65,13 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         );
         ApplicationCA? currentCopy = await FindAsync(set, copy.Secret, certificates, cancellationToken);
         copies = [.. copies!.Select(other => other.Secret.Path == path ? currentCopy : other).OfType<ApplicationCA>()];
+
+        // Kubernetes stores whole seconds, so a Pod that the user restarts at once would seem older than its Secret.
+        if (isWritten && copies.All(other => !other.CanWrite || other.Secret.Has(CreateEntries(certificates))))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
+        }
+
         return isWritten;
     }
 
