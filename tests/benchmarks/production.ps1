@@ -9,6 +9,8 @@ Mesh is 10,000 Pods, each with a service, a proxy, and two checks, and 1,000 int
 Specifies the share of this data, such as 0.1.
 .PARAMETER Only
 Specifies a regular expression that selects rows by their names.
+.PARAMETER Reads
+Runs reads.ps1 on the busy set instead of the commands of this script.
 .PARAMETER Module
 Specifies the manifests of the modules that run each command.
 #>
@@ -19,6 +21,7 @@ param(
     [double] $Scale = 1,
     [string] $MemoryLimit = '4Gi',
     [string] $Only = '.',
+    [switch] $Reads,
     [string[]] $Module = "$PSScriptRoot/../../ConsulPets.psd1",
     [ValidateNotNullOrEmpty()] [string] $KubeConfig = ($env:CONSULPETS_TEST_KUBECONFIG ?? $(throw 'Specify -KubeConfig.'))
 )
@@ -139,7 +142,7 @@ try {
     $resources = @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = $MemoryLimit } }
     $null = New-ConsulPetSet consul -KubeConfig $KubeConfig -Namespace $namespace -Image $Image -Insecure -StorageSize 10Gi -Resources $resources -Wait
     $production = [ConsulPets.TestKit.ProductionData]::new((kubectl @kubectl get service consul-client --output 'jsonpath={.spec.clusterIP}'))
-    if ('preview of an update' -match $Only) {
+    if (-not $Reads -and 'preview of an update' -match $Only) {
         Measure-Cost $Module[0] 'preview of an update' | ForEach-Object { $_.Command += ', before the set has data'; $_ }
     }
 
@@ -150,6 +153,10 @@ try {
     }
 
     $churn = $production.ChurnAsync($pods, $ending.Token)
+    if ($Reads) {
+        return & "$PSScriptRoot/reads.ps1" -Namespace $namespace -Name consul -Runs 1 -Only $Only -KubeConfig $KubeConfig
+    }
+
     foreach ($command in $commands.Keys -match $Only) {
         foreach ($manifest in $Module) {
             Measure-Cost $manifest $command

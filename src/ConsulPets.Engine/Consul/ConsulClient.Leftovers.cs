@@ -42,12 +42,13 @@ internal sealed partial class ConsulClient
     /// anonymous requests.
     /// </summary>
     public async Task<bool> CanDetectFilteringAsync(
-        IEnumerable<ObservedMember> members,
+        IReadOnlyList<ObservedMember> members,
         CancellationToken cancellationToken
     )
     {
         // Without ACLs, the request writes an error to the server's log.
-        if (Server?.Settings.GetValueOrDefault("ACLsEnabled") == "false")
+        bool hasServer = members.Any(static member => member.IsServer);
+        if (hasServer && members.All(static member => member.Tags.GetValueOrDefault("acls") == "0"))
         {
             return true;
         }

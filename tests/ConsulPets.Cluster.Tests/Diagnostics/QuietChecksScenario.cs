@@ -7,10 +7,11 @@ public sealed class QuietChecksScenario
     {
         using var ns = new TestNamespace(cluster, "quiet");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{ShortTimers} -Insecure -StartGuard:$false");
+        shell.Bootstrap("consul", $"{ShortTimers} -Insecure");
 
-        shell.Run("Test-ConsulPetSet consul @kube -Deep");
+        string result = $"{shell.One("Test-ConsulPetSet consul @kube -Deep | Where-Object Name -eq Data")}";
 
+        Assert.StartsWith("Data: Passed", result, StringComparison.Ordinal);
         shell.None("Get-ConsulPetLog consul @kube -Level Error | Where-Object Message -like '*acl/token/self*'");
     }
 }

@@ -25,7 +25,7 @@ internal sealed class DataBatchReader(ClusterConnection cluster, PetSetObservati
 
     public ObservedPod[] Pods { get; init; } = ReadOrder.GetHealthyPods(set);
 
-    public IEnumerable<ConsulClient> Agents => Pods.Select(pod => cluster.Agent(set, pod));
+    public IEnumerable<ConsulClient> Agents => Pods.Select(pod => cluster.Agent(set.Workload, pod));
 
     public bool HasNamespaces => set.Consul!.Members.All(static member => !member.IsServer || member.IsEnterprise);
 
