@@ -53,6 +53,19 @@ public sealed class ReleasedOperationScenario
             Assert.True(ns.HasOperation(), $"{version}/{name}.json has no unfinished operation");
         }
 
+        // New servers of Consul 1.8 start in a legacy mode without tokens.
+        if (name == "management-token")
+        {
+            Wait.Until(
+                () =>
+                    ns
+                        .Api.GetConsul("consul-0", "agent/members")
+                        .EnumerateArray()
+                        .All(static member => $"{member.At("Tags.acls")}" == "1"),
+                "the servers stay in the legacy mode"
+            );
+        }
+
         shell.Ok($"{(stored.Command is { Length: > 0 } command ? command : "New-ConsulPetSet consul")} @kube");
         if (name == "suspended")
         {
