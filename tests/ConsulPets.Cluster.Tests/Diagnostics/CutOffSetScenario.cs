@@ -150,8 +150,11 @@ public sealed class RenewedCertificateScenario
     // The kubelet needs up to 90 seconds to update the files.
     private static void LetExpire(BrokenSet set)
     {
-        Store(set, TimeSpan.FromSeconds(120));
+        var validity = TimeSpan.FromSeconds(120);
+        Store(set, validity);
+        DateTimeOffset expiry = DateTimeOffset.UtcNow + validity;
         set.Shell.Ok("Update-ConsulServerCertificate consul @kube");
+        Wait.Until(() => DateTimeOffset.UtcNow > expiry, "the certificate does not expire");
         Assert.Equal(string.Empty, set.Shell.WaitForCheck("Certificates", "Failed").Text("Fix"));
     }
 

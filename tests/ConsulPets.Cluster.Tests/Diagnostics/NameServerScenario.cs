@@ -17,6 +17,9 @@ public sealed class NameServerScenario
             new PlainSet
             {
                 Arguments = string.Join(", ", joins),
+
+                // The official images use the resolver of Go, whose errors name the server.
+                Variables = "{ name: GODEBUG, value: netdns=go }",
                 Pod = "dnsPolicy: None\ndnsConfig: { nameservers: [127.0.0.1] }",
             }
         );

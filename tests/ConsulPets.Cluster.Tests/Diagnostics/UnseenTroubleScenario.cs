@@ -7,7 +7,7 @@ public sealed class BadHelmValueScenario
 {
     // hashicorp/consul-helm#890
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Value_from_Helm_goes_back_to_Helm_also_after_a_rollback_has_failed(ClusterKind cluster)
+    public void Value_from_Helm_goes_back_to_Helm_and_a_rollback_is_refused(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Get(cluster), "value", parameters: null, HelmRelease.Set);
         var helm = new Helm(set.Ns, Helm.Programs[0]);
@@ -36,13 +36,7 @@ public sealed class BadHelmValueScenario
 
         // A diagnosis finds no crash while the kubelet reports the next start as running.
         set.WaitForBackOff(set.Servers[2]);
-        Assert.Contains(
-            "A rollback restores only",
-            set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf"),
-            StringComparison.Ordinal
-        );
-        Assert.Equal("ServerConfigInvalid", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
-        Assert.Equal("WaitTimedOut", set.Shell.Run("Undo-ConsulPetSet consul-server @kube -Force").ErrorId);
+        Assert.Equal("RollbackNeedsHelm", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
 
         helm.Run(
             $"upgrade consul {HelmRelease.Chart} --values - --set server.updatePartition=99",

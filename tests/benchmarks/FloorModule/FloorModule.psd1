@@ -5,6 +5,7 @@
     Description          = 'An almost empty C# module, to compare with.'
     PowerShellVersion    = '7.4'
     CompatiblePSEditions = @('Core')
+    FormatsToProcess     = @('FloorModule.Format.ps1xml')
     CmdletsToExport      = @('Get-FloorPod')
     FunctionsToExport    = @()
     VariablesToExport    = @()

@@ -6,8 +6,8 @@ using System.Management.Automation.Runspaces;
 namespace ConsulPets.Benchmarks.Hosting;
 
 /// <summary>
-/// Runs in a new process: imports a module, runs a command, and prints both times. A built-in command runs first, as in
-/// each real session.
+/// Runs in a new process: imports a module, runs a command, and prints both times. A script runs first, as in each
+/// real session.
 /// </summary>
 internal static class HostMode
 {
@@ -16,7 +16,7 @@ internal static class HostMode
     {
         using Runspace runspace = RunspaceFactory.CreateRunspace(InitialSessionState.CreateDefault2());
         runspace.Open();
-        Invoke(runspace, static shell => shell.AddCommand("Get-Module"));
+        Invoke(runspace, static shell => shell.AddScript("if (-not (Get-Module).Name) { $PSVersionTable.PSEdition }"));
         long startTime = Stopwatch.GetTimestamp();
         if (manifest.Length > 0)
         {

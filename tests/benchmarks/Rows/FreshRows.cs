@@ -20,7 +20,7 @@ internal static class FreshRows
         );
         Report.PrintHeading("Import");
         Report.Print(
-            new Row("import", "an empty C# module", medians[1][0], medians[2][0], 1.5)
+            new Row("import", "a C# module with one format file", medians[1][0], medians[2][0], 1.25)
             {
                 Note = string.Create(
                     CultureInfo.InvariantCulture,
