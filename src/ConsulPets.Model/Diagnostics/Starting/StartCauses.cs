@@ -120,7 +120,7 @@ internal static partial class StartCauses
     {
         LogTail log = clues.GetLog(pod);
         LogLine? lastAttempt = log.Start.Concat(log.Lines).LastOrDefault(IsAboutJoin);
-        if (lastAttempt is null || lastAttempt.Text.Contains("Failed to join", StringComparison.Ordinal))
+        if (lastAttempt is null || lastAttempt.Text.Contains("failed to join", StringComparison.OrdinalIgnoreCase))
         {
             return null;
         }
@@ -149,7 +149,11 @@ internal static partial class StartCauses
         }
     }
 
-    [GeneratedRegex("Failed to (resolve|join) ", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    // The first letter depends on the version of Consul.
+    [GeneratedRegex(
+        "[Ff]ailed to (resolve|join) (?!token)",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex JoinFailurePattern();
 
     [GeneratedRegex(@"(?<=EventMemberJoin: \S+ )\S+", RegexOptions.CultureInvariant)]
