@@ -82,7 +82,7 @@ public sealed class SecureScenario
         Assert.Contains("'consul-token'", refused.Errors[0].Exception.Message, StringComparison.Ordinal);
         Assert.Contains("-Token", refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         ShellResult set = reader.Ok("Get-ConsulPetSet consul @kube");
-        Assert.Equal(("1", "Unreachable"), (set.Output.Single().Text("Ready"), set.Output.Single().Text("Status")));
+        Assert.Equal(("1", "NoAccess"), (set.Output.Single().Text("Ready"), set.Output.Single().Text("Status")));
         Assert.Contains("-Token", Assert.Single(set.Warnings), StringComparison.Ordinal);
 
         reader.Set("token", new NetworkCredential(string.Empty, ns.Api.ConsulToken("consul")).SecurePassword);
