@@ -51,7 +51,7 @@ public sealed class DestinationScenario
         ns.Api.CreateAccount("uploader");
         ShellResult first = shell.Ok(
             $"{Run} -StorageSize 1Gi -Destination s3:backups/locked -DestinationSecret backups -KeepRemote 1 "
-                + "-ServiceAccount uploader"
+                + "-ServiceAccount uploader -AllowUnencrypted"
         );
         Assert.Contains("cannot delete", Assert.Single(first.Warnings), StringComparison.Ordinal);
         string[] uploaded = [first.Output[0].Text("Name"), shell.One(Run).Text("Name")];

@@ -53,7 +53,7 @@ public sealed class BenchmarkScenario
         string reads = Run(ns, $"reads.ps1 -Namespace {ns.Name} -Name consul -Runs 1 -Only Diagnostic");
         string startup = Run(ns, $"startup.ps1 -Folder '{Repository.Root}' -Runs 1");
 
-        Assert.Matches(@"Get-ConsulDiagnostic +[1-9]\d* +[1-9]", reads);
+        Assert.Matches(@"Get-ConsulDiagnostic\s+First +: [1-9]\d*\s+Warm +: [1-9]", reads);
         Assert.Matches(@"Import +: [1-9]", startup);
     }
 
