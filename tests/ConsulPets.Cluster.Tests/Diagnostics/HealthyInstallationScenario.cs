@@ -46,9 +46,18 @@ public sealed class HealthyInstallationScenario(ITestOutputHelper output)
         string[] runbook = RunbookScenario.Blocks("federation.md");
         shell.Ok(runbook[0]);
         shell.Ok(runbook[1]);
+        shell.Ok("New-ConsulPetSet peer -Datacenter peer -Insecure -Replicas 1 -Wait");
+
+        // A server gets its certificate for peers some seconds after the first election.
+        string address = $"https://{ns.Api.Get("pods", "peer-0").At("status.podIP")}:8503";
+        string handshake =
+            $"curl -sk --max-time 3 --output /dev/null --write-out '%{{time_appconnect}}' {address} || true";
+        Wait.Until(
+            () => ns.Api.Run("peer-0", "sh", "-c", handshake).Trim() != "0.000000",
+            "the peer has no certificate"
+        );
         shell.Ok(
             """
-            New-ConsulPetSet peer -Datacenter peer -Insecure -Replicas 1 -Wait
             $token = Invoke-ConsulApi peering/token peer -Method Post -Body @{ PeerName = 'west' }
             $peering = @{ PeerName = 'peer'; PeeringToken = $token.PeeringToken }
             Invoke-ConsulApi peering/establish west -Method Post -Body $peering
