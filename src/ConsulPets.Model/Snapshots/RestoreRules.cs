@@ -24,7 +24,7 @@ internal static class RestoreRules
             return null;
         }
 
-        return loss.ToRefusal(workload, $"'{request.File}' is from after a loss, so restoring it needs -Force.");
+        return loss.ToRefusal(workload, $"'{request.File}' is from after an empty start, so it needs -Force.");
     }
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>

@@ -27,17 +27,23 @@ public sealed class NoLossScenario
         Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
     }
 
-    private static void AssertLateStartIsNoLoss(ClusterKind cluster, string limitedResource)
+    /// <summary>Creates the quota 'none', which rejects each object of a resource.</summary>
+    internal static void Forbid(TestNamespace ns, string resource)
     {
-        using var ns = new TestNamespace(cluster, "slowfirst");
-        using Shell shell = ns.OperatorShell();
-        var manifest = new Diagnostics.PlainSet();
-        string limit = $"{{ hard: {{ {limitedResource}: '0' }} }}";
+        string limit = $"{{ hard: {{ {resource}: '0' }} }}";
         ns.Api.Create($"apiVersion: v1\nkind: ResourceQuota\nmetadata: {{ name: none }}\nspec: {limit}");
         Wait.Until(
             () => ns.Api.Get("resourcequotas", "none").At("status").TryGetProperty("hard", out _),
             "the quota is not in effect"
         );
+    }
+
+    private static void AssertLateStartIsNoLoss(ClusterKind cluster, string limitedResource)
+    {
+        using var ns = new TestNamespace(cluster, "slowfirst");
+        using Shell shell = ns.OperatorShell();
+        var manifest = new Diagnostics.PlainSet();
+        Forbid(ns, limitedResource);
         ns.Api.Create(manifest.ServiceManifest);
         ns.Api.Create(manifest.StatefulSet(ns.Cluster.ConsulImage));
         WaitUntilFirstClaimsAreDue(ns);

@@ -49,9 +49,12 @@ internal sealed partial class ChartMesh : IDisposable
     /// <summary>Installs the chart with its default values, except that it stays in the test's namespaces.</summary>
     public void InstallRelease(params string[] options)
     {
-        StartRelease(Chart!, options);
+        StartRelease(options);
         kubectl.Run("rollout status deployment");
     }
+
+    /// <summary>Installs the chart like <see cref="InstallRelease"/>, and does not wait.</summary>
+    public void StartRelease(params string[] options) => StartRelease(Chart!, options);
 
     /// <summary>Installs a copy of the chart that lacks a template, and does not wait.</summary>
     public void StartReleaseWithout(string template, params string[] options)

@@ -1,3 +1,5 @@
+using ConsulPets.Model.Tests.Diagnostics;
+
 namespace ConsulPets.Model.Tests.Observing;
 
 /// <summary>The StatefulSet is ten days old.</summary>
@@ -55,13 +57,13 @@ public sealed class DataLossTests
     }
 
     [Theory]
-    [InlineData(1, true, false)]
-    [InlineData(1, false, true)]
-    [InlineData(25, true, true)]
-    public void Claims_from_the_first_day_are_a_loss_only_after_earlier_Pods(int hours, bool lacksPods, bool isLoss)
+    [InlineData(1, false, false)]
+    [InlineData(1, true, true)]
+    [InlineData(25, false, true)]
+    public void Claims_from_the_first_day_are_a_loss_only_after_earlier_Pods(int hours, bool hadPods, bool isLoss)
     {
         DateTimeOffset time = Created.AddHours(hours);
-        DataHistory history = Since(time) with { LacksEarlierPods = lacksPods };
+        DataHistory history = Since(time) with { HasEarlierPods = hadPods };
 
         Assert.Equal(isLoss, DataLoss.Find(WithClaimsFrom(time, time, time), history) is not null);
     }
@@ -70,7 +72,7 @@ public sealed class DataLossTests
     public void Late_claims_without_evidence_are_a_possible_loss()
     {
         DateTimeOffset time = Created.AddHours(1);
-        DataHistory history = Since(time) with { LacksEarlierPods = true };
+        DataHistory history = Since(time);
 
         Assert.Equal(time, DataLoss.FindPossible(WithClaimsFrom(time, time, time), history)?.Time);
         Assert.Null(DataLoss.FindPossible(FirstClaims, history));
@@ -83,7 +85,7 @@ public sealed class DataLossTests
         PetSetObservation set = WithClaimsFrom(time, time, time)
             .Workload(static workload => workload with { AcceptedLoss = Created.AddHours(1) });
 
-        Assert.NotNull(DataLoss.Find(set, Since(time) with { LacksEarlierPods = true }));
+        Assert.NotNull(DataLoss.Find(set, Since(time)));
     }
 
     [Theory]
@@ -92,11 +94,7 @@ public sealed class DataLossTests
     [InlineData(10, true)]
     public void Claims_after_days_can_be_the_first_if_a_quota_changed_just_before(int minutes, bool isLoss)
     {
-        DataHistory history = Since(Yesterday) with
-        {
-            LacksEarlierPods = true,
-            QuotaChanges = [Yesterday.AddMinutes(minutes)],
-        };
+        DataHistory history = Since(Yesterday) with { QuotaChanges = [Yesterday.AddMinutes(minutes)] };
 
         Assert.Equal(isLoss, DataLoss.Find(NewClaims, history) is not null);
     }
@@ -120,7 +118,48 @@ public sealed class DataLossTests
             }
         );
 
-        Assert.Equal(isLoss, DataLoss.Find(set, Since(Yesterday) with { LacksEarlierPods = true }) is not null);
+        Assert.Equal(isLoss, DataLoss.Find(set, Since(Yesterday)) is not null);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(60, true)]
+    [InlineData(-60, true)]
+    public void Claims_after_days_can_be_the_first_if_the_injector_reached_a_server_just_afterward(
+        int minutes,
+        bool isLoss
+    )
+    {
+        DataHistory history = Since(Yesterday) with { InjectorStart = Yesterday.AddMinutes(minutes) };
+
+        Assert.Equal(isLoss, DataLoss.Find(NewClaims, history) is not null);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(-1, false)]
+    public void Injector_shows_a_loss_on_the_first_day_unless_it_is_from_an_earlier_installation(
+        int minutes,
+        bool isLoss
+    )
+    {
+        DateTimeOffset time = Created.AddHours(1);
+        DataHistory history = Since(time) with { InjectorStart = Created.AddMinutes(minutes) };
+
+        Assert.Equal(isLoss, DataLoss.Find(WithClaimsFrom(time, time, time), history) is not null);
+    }
+
+    [Theory]
+    [InlineData(false, CheckResult.Unknown)]
+    [InlineData(true, CheckResult.Failed)]
+    public void Late_claims_come_first_and_are_called_lost_only_after_earlier_servers(bool hadPods, CheckResult result)
+    {
+        DataLoss? loss = DataLoss.Find(NewClaims, Since(Yesterday) with { HasEarlierPods = hadPods });
+
+        CheckInput input = CheckInput.Of(NewClaims).Diagnosed(new() { Loss = loss });
+
+        Assert.Equal(("Data", result), (input.Run()[0].Name, input.Run()[0].Result));
+        Assert.Equal(hadPods, input.Observation.Cause?.Kind == CauseKind.DataLost);
     }
 
     [Fact]

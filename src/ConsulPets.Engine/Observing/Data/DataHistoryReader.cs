@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Observing;
 
@@ -47,17 +48,19 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             };
         }
 
-        if (DataLoss.FindLateStart(set) is not { } start || DataLoss.Find(set, history) is null)
+        DataLoss? possibleLoss = DataLoss.Find(set, history with { HasEarlierPods = true });
+        if (possibleLoss is null || DataLoss.FindLateStart(set) is not { } start)
         {
             return history;
         }
 
         return history with
         {
-            LacksEarlierPods = await cluster.ReadOptionalAsync(
-                token => LacksEarlierPodsAsync(start, token),
+            HasEarlierPods = await cluster.ReadOptionalAsync(
+                token => HasEarlierPodsAsync(start, token),
                 cancellationToken
             ),
+            InjectorStart = await cluster.ReadOptionalAsync(ReadInjectorStartAsync, cancellationToken),
             QuotaChanges = await cluster.ReadOptionalAsync(ReadQuotaChangesAsync, cancellationToken) ?? [],
         };
     }
@@ -127,7 +130,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         ];
     }
 
-    private async Task<bool> LacksEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
+    private async Task<bool> HasEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
     {
         if (set.Pods is not [var pod, ..])
         {
@@ -141,9 +144,26 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             $"involvedObject.kind=Pod,involvedObject.name={pod.Name},involvedObject.uid!={pod.Uid}",
             cancellationToken
         );
-        return !events
+        return events
             .Select(static item => item.Time("metadata", "creationTimestamp"))
             .Any(time => time >= workload.Created && time <= start);
+    }
+
+    // The injector creates its Lease after it has first reached a server. Restarts and upgrades keep that Lease.
+    private async Task<DateTimeOffset?> ReadInjectorStartAsync(CancellationToken cancellationToken)
+    {
+        if (!workload.IsFromChart)
+        {
+            return null;
+        }
+
+        JsonElement? lease = await cluster.Api.FindAsync(
+            KubernetesResource.Leases,
+            workload.Namespace,
+            InjectorLease.Name,
+            cancellationToken
+        );
+        return lease?.Created();
     }
 
     private async Task<DateTimeOffset[]> ReadQuotaChangesAsync(CancellationToken cancellationToken)

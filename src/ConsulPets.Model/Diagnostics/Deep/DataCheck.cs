@@ -19,7 +19,8 @@ internal static class DataCheck
     {
         if (subject.Surroundings.Evidence.Loss is { } loss)
         {
-            return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
+            Cause cause = loss.ToCause(subject.Workload);
+            return loss.IsInferred ? CheckVerdict.Unknown(cause.Text) : CheckVerdict.FromCause(cause);
         }
 
         CheckVerdict? comparison = subject.Surroundings switch

@@ -14,8 +14,11 @@ internal sealed record DataHistory
     /// <summary>Whether the servers have had only one leader. Only read if nothing else can date the data.</summary>
     public bool IsFirstTerm { get; init; }
 
-    /// <summary>Whether Events were read, and show no server before the current claims.</summary>
-    public bool LacksEarlierPods { get; init; }
+    /// <summary>Whether Events show a server before the current claims.</summary>
+    public bool HasEarlierPods { get; init; }
+
+    /// <summary>When the chart's injector first reached a server. Only read if later claims suggest a loss.</summary>
+    public DateTimeOffset? InjectorStart { get; init; }
 
     /// <summary>When the quotas of the namespace last changed. Only read if later claims suggest a loss.</summary>
     public IReadOnlyList<DateTimeOffset> QuotaChanges { get; init; } = [];

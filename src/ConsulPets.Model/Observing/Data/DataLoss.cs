@@ -19,6 +19,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     // The controller tries to create a rejected claim again after at most 1,000 seconds.
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(17);
 
+    // An injector without servers crashes, and the kubelet starts it again after at most five minutes.
+    private static readonly TimeSpan MaxInjectorDelay = TimeSpan.FromMinutes(10);
+
     // The clocks of nodes and of the API server differ by less, and no server gets a copy of the data this fast.
     private static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
 
@@ -73,7 +76,8 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
             LastBackup = FindLastBackup(earlierBackups, set.Workload),
             HasEarlierBackup = earlierBackups.Length > 0,
-            IsInferred = history.LacksEarlierPods && earlierBackups.Length == 0,
+            IsInferred =
+                !HadEarlierServers(set, history) && earlierBackups.Length == 0 && history.FormerClaims.Count == 0,
         };
     }
 
@@ -82,7 +86,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     /// keeps no evidence that decides this.
     /// </summary>
     public static DataLoss? FindPossible(PetSetObservation set, DataHistory history) =>
-        Find(set, history) is null ? Find(set, history with { LacksEarlierPods = false }) : null;
+        Find(set, history) is null ? Find(set, history with { HasEarlierPods = true }) : null;
 
     /// <summary>
     /// Returns the loss that the next backup Job can report, if nothing dates the data. Null if there can be none.
@@ -140,24 +144,30 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
 
     private static bool HadEarlierClaims(PetSetObservation set, DataHistory history) =>
-        HasOnlyLaterClaims(set) && !CanBeFirstClaims(set, history);
+        HasOnlyLaterClaims(set) && (HadEarlierServers(set, history) || !CanBeFirstClaims(set, history));
+
+    // An injector's Lease that is older than the StatefulSet is from another installation.
+    private static bool HadEarlierServers(PetSetObservation set, DataHistory history)
+    {
+        DateTimeOffset? beforeClaims = FindOldestClaimTime(set) - SameMoment;
+        bool servedInjector = history.InjectorStart > set.Workload.Created && history.InjectorStart < beforeClaims;
+        return history.HasEarlierPods || servedInjector || set.Workload.AcceptedLoss < beforeClaims;
+    }
 
     private static bool CanBeFirstClaims(PetSetObservation set, DataHistory history)
     {
         ObservedWorkload workload = set.Workload;
         DateTimeOffset claimTime = FindOldestClaimTime(set)!.Value;
-        bool hadEarlierLoss = workload.AcceptedLoss is { } accepted && accepted < claimTime - SameMoment;
-        if (!history.LacksEarlierPods || hadEarlierLoss)
-        {
-            return false;
-        }
 
         // The API server records no time for 'kubectl scale'.
         bool isEditUndated = workload.ChangedAt is not { } editTime || editTime - workload.Created < SameMoment;
         bool canHaveBegunEmpty =
             workload.HasOneEdit && (isEditUndated || IsJustBeforeClaims(workload.ChangedAt!.Value));
         bool isDuringSetup = claimTime - workload.Created < MaxSetupTime;
-        return isDuringSetup || canHaveBegunEmpty || history.QuotaChanges.Any(IsJustBeforeClaims);
+        bool isFirstForInjector =
+            history.InjectorStart >= claimTime
+            && history.InjectorStart < (history.Start ?? claimTime) + MaxInjectorDelay;
+        return isDuringSetup || canHaveBegunEmpty || isFirstForInjector || history.QuotaChanges.Any(IsJustBeforeClaims);
 
         bool IsJustBeforeClaims(DateTimeOffset time) => time <= claimTime && claimTime - time < MaxRetryDelay;
     }

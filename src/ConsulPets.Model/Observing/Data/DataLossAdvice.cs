@@ -25,11 +25,11 @@ internal static class DataLossAdvice
             };
         }
 
+        string condition = loss.IsInferred
+            ? "If there was no earlier data, if you have restored it, or if you do not need it"
+            : "If you have restored the data, or do not need it";
         string acceptance = Advice
-            .Run(
-                "If you have restored the data, or do not need it, accept the loss. To do that",
-                Accept(loss, workload)
-            )
+            .Run($"{condition}, accept the loss. To do that", Accept(loss, workload))
             .Format(workload.Scope);
         if (loss.FormerClaims.Count > 0)
         {
@@ -52,7 +52,7 @@ internal static class DataLossAdvice
             {
                 Detail = loss.IsInferred
                     ? $"The servers started empty{when}, more than a day after their StatefulSet was created. "
-                        + "All data from before is lost."
+                        + "Unless that was their first start, all earlier data is lost."
                     : cause.Detail,
                 Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
             };
