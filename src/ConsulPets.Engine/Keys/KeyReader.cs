@@ -56,10 +56,6 @@ internal sealed class KeyReader(DataSource source)
             if (name != folder && await FindBesideFolderAsync(name, cancellationToken) is { } namedKey)
             {
                 yield return namedKey;
-                if (await IsFolderOutOfReachAsync(folder, cancellationToken))
-                {
-                    yield break;
-                }
             }
 
             pattern = new KeyPattern($"{KeyPattern.Escape(folder)}*");
@@ -231,24 +227,6 @@ internal sealed class KeyReader(DataSource source)
             Advice advice = $"To select only the keys below this name, specify '{new KeyEntry(name, [])}/'. ";
             throw new ConsulPetsException(exception.ErrorId, exception.Message, advice + exception.Advice, name);
         }
-    }
-
-    // Returns whether the token has no permission for a folder, and Consul shows no sign of a key in it.
-    private async Task<bool> IsFolderOutOfReachAsync(string folder, CancellationToken cancellationToken)
-    {
-        Result<KeyEntry> key = await TolerantRead.RunAsync(() => FindAsync(folder, cancellationToken), IsDenied);
-        if (key.Failure is null)
-        {
-            return false;
-        }
-
-        Result<string[]> names = await TolerantRead.RunAsync<string[]>(
-            async () => await ListFolderAsync(folder, cancellationToken),
-            IsDenied
-        );
-        return !IsFiltered && names.IfRead() is null or [];
-
-        static bool IsDenied(ConsulPetsException exception) => exception.ErrorId == ErrorId.ConsulPermissionDenied;
     }
 
     // Null if a URL cannot contain the name, or if Consul rejects it.

@@ -159,7 +159,7 @@ public sealed class KeyFileScenario
         Assert.Equal("KeyNotFound", shell.Run("Export-ConsulKey sho $file -Force @kube").ErrorId);
     }
 
-    [Scenario(ClusterKind.Sandbox)]
+    [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.11")]
     public void Token_for_one_key_exports_that_key(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "export-one");
@@ -174,6 +174,19 @@ public sealed class KeyFileScenario
         Assert.Equal("ConsulResultsFiltered", incomplete.ErrorId);
         ShellResult denied = shell.Run("Export-ConsulKey shop $file -Force -Token $one @kube");
         Assert.Contains("'shop/'", denied.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Export_of_a_key_fails_if_the_token_cannot_see_the_keys_below_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "export-below");
+        using Shell shell = Start(ns, string.Empty, "-Acl");
+        shell.Ok("'shop/db', 'shop/db/host' | Set-ConsulKey -Value x @kube");
+        shell.Set("token", ns.CreateAclToken("one", """key "shop/db" { policy = "read" }"""));
+
+        ShellResult result = shell.Run("Export-ConsulKey shop/db $file -Force -Token $token @kube");
+
+        Assert.Equal("ConsulResultsFiltered", result.ErrorId);
     }
 
     [Scenario(ClusterKind.Sandbox)]
@@ -208,10 +221,11 @@ public sealed class KeyFileScenario
         File.WriteAllText(Path.Combine(ns.Folder, "shop.yaml"), "a: 1\nb: 2");
         shell.Ok("'shop/a', 'shop/old' | Set-ConsulKey -Value x @kube");
         shell.Set("token", ns.CreateAclToken("shop", Rules));
-        shell.Ok($"Export-ConsulKey shop/a '{ns.Folder}/one.json' -Token $token @kube");
 
         Assert.Equal("ConsulPermissionDenied", shell.Run($"{Import} -Token $token -Prune").ErrorId);
         Assert.Equal("ConsulPermissionDenied", shell.Run($"{Compare} -Token $token").ErrorId);
+        string export = $"Export-ConsulKey shop/a '{ns.Folder}/one.json' -Token $token @kube";
+        Assert.Equal("ConsulPermissionDenied", shell.Run(export).ErrorId);
         Assert.Matches("(?s)cannot list the keys.*Wrote 2 keys", shell.Show($"{Import} -Token $token -Verbose"));
         Assert.Matches("Wrote 0 keys.*Already equal: 2 keys", shell.Show($"{Import} -Token $token"));
         Assert.Equal(["1", "2", "x"], Show(shell.Ok("(Get-ConsulKey shop/* @kube).Value")));
