@@ -103,7 +103,8 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
 
         // A cause that is resolved disappears at once.
         bool isResolved =
-            cause is { Kind: not (CauseKind.MergedClusters or CauseKind.DataLost) } && !Causes.HasSymptoms(observation);
+            cause is { Kind: not (CauseKind.MergedClusters or CauseKind.DataLost or CauseKind.EmptyStart) }
+            && !Causes.HasSymptoms(observation);
         if (round % CauseRounds == 1 || isResolved)
         {
             cause = await cluster.FindCause(observation, cancellationToken);

@@ -43,6 +43,7 @@ internal enum CauseKind
     PodCannotEnd,
     ReportedAsLeaving,
     DataLost,
+    EmptyStart,
 }
 
 /// <summary>Why a set is not healthy. Checks, status messages, waits, and refusals all report the same one.</summary>
@@ -85,7 +86,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     public bool HasTwoClusters => Kind is CauseKind.MergedClusters or CauseKind.TwoClusters;
 
     /// <summary>Whether the set has the wrong data, although Consul can report that it is healthy.</summary>
-    public bool HidesBehindLeader => HasTwoClusters || Kind == CauseKind.DataLost;
+    public bool HidesBehindLeader => HasTwoClusters || Kind is CauseKind.DataLost or CauseKind.EmptyStart;
 
     /// <summary>What another container in the Pod of a server logs. Only the explanation quotes it.</summary>
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];

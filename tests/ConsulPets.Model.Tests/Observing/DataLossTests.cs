@@ -150,16 +150,41 @@ public sealed class DataLossTests
     }
 
     [Theory]
-    [InlineData(false, CheckResult.Unknown)]
-    [InlineData(true, CheckResult.Failed)]
-    public void Late_claims_come_first_and_are_called_lost_only_after_earlier_servers(bool hadPods, CheckResult result)
+    [InlineData(false, CheckResult.Unknown, "EmptyStart", "Unknown")]
+    [InlineData(true, CheckResult.Failed, "DataLost", "Degraded")]
+    public void Late_claims_are_never_healthy_and_are_called_lost_only_after_earlier_servers(
+        bool hadPods,
+        CheckResult result,
+        string cause,
+        string status
+    )
     {
         DataLoss? loss = DataLoss.Find(NewClaims, Since(Yesterday) with { HasEarlierPods = hadPods });
 
         CheckInput input = CheckInput.Of(NewClaims).Diagnosed(new() { Loss = loss });
 
-        Assert.Equal(("Data", result), (input.Run()[0].Name, input.Run()[0].Result));
-        Assert.Equal(hadPods, input.Observation.Cause?.Kind == CauseKind.DataLost);
+        ConsulPetSetCheck first = input.Run()[0];
+        Assert.Equal(("Data", result, cause), (first.Name, first.Result, first.Cause));
+        Assert.Equal(status, PetSetHealth.Evaluate(input.Observation, new ServerMatcher(input.Observation)).Status);
+    }
+
+    [Fact]
+    public void Claims_from_the_first_day_do_not_pass_if_the_Events_cannot_be_read()
+    {
+        DateTimeOffset time = Created.AddHours(1);
+        DataHistory history = Since(time) with { HasEarlierPods = null };
+
+        Assert.True(DataLoss.Find(WithClaimsFrom(time, time, time), history)?.IsInferred);
+    }
+
+    [Fact]
+    public void Renamed_release_with_late_claims_names_the_former_claims()
+    {
+        ObservedClaim former = FirstClaims.Claims[0] with { Name = "former" };
+
+        DataLoss? loss = DataLoss.Find(NewClaims, Since(Yesterday) with { FormerClaims = [former] });
+
+        Assert.Equal(["former"], loss?.FormerClaims);
     }
 
     [Fact]
@@ -232,7 +257,7 @@ public sealed class DataLossTests
     }
 
     private static DataHistory Since(DateTimeOffset start) =>
-        new() { Origins = [new("consul-0") { TrustDomain = "domain", Start = start }] };
+        new() { Origins = [new("consul-0") { TrustDomain = "domain", Start = start }], HasEarlierPods = false };
 
     private static DatedBackup Backup(DateTimeOffset time) => new($"{time:o}", time, IsTested: true);
 

@@ -48,8 +48,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             };
         }
 
-        DataLoss? possibleLoss = DataLoss.Find(set, history with { HasEarlierPods = true });
-        if (possibleLoss is null || DataLoss.FindLateStart(set) is not { } start)
+        if (DataLoss.FindLateStart(set) is not { } start || DataLoss.Find(set, history) is null)
         {
             return history;
         }
@@ -130,7 +129,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         ];
     }
 
-    private async Task<bool> HasEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
+    private async Task<bool?> HasEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
     {
         if (set.Pods is not [var pod, ..])
         {

@@ -108,7 +108,7 @@ internal static class Causes
         if (cause is null)
         {
             // A restore needs healthy servers, so each other cause comes first.
-            return evidence.Loss is { IsInferred: false } loss ? loss.ToCause(set.Workload) : null;
+            return evidence.Loss?.ToCause(set.Workload);
         }
 
         cause = StartCauses.Explain(clues, cause);

@@ -79,8 +79,11 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
         return NameUnread($"{part} of {owners}", isUnread: true);
     }
 
-    public static CheckVerdict FromCause(Cause cause) =>
-        new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers) { Logs = cause.Logs };
+    public static CheckVerdict FromCause(Cause cause)
+    {
+        CheckResult result = cause.Kind == CauseKind.EmptyStart ? CheckResult.Unknown : CheckResult.Failed;
+        return new(result, cause.Text, cause.Fix, cause.Servers) { Logs = cause.Logs };
+    }
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);
 

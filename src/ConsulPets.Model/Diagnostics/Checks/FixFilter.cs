@@ -71,7 +71,7 @@ internal sealed class FixFilter(CheckSubject subject)
         bool isExplained = cause switch
         {
             { HasTwoClusters: true } => true,
-            { Kind: CauseKind.DataLost } => false,
+            { Kind: CauseKind.DataLost or CauseKind.EmptyStart } => false,
             { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } } => false,
             _ when checkName == "Operation" => cause.NeedsRevertAtSource || cause.Fix is not (null or Suggestion.Show),
             _ => isSymptom && concernsSameServers,

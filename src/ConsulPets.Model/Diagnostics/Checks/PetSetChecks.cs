@@ -166,10 +166,12 @@ internal static class PetSetChecks
         bool checkHasBetterFix =
             cause is { Kind: CauseKind.NotKnown, NeedsRevertAtSource: false, Fix: not { MakesChanges: true } }
             && checkVerdict.Fix is { MakesChanges: true };
-        CheckVerdict verdict = CheckVerdict.FromCause(cause) with
+        CheckVerdict verdict = CheckVerdict.FromCause(cause);
+        if (isSetWorking)
         {
-            Result = isSetWorking ? CheckResult.Warning : CheckResult.Failed,
-        };
+            verdict = verdict with { Result = CheckResult.Warning };
+        }
+
         if (!checkHasBetterFix)
         {
             return verdict;

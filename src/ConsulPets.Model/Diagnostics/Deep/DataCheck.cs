@@ -19,8 +19,7 @@ internal static class DataCheck
     {
         if (subject.Surroundings.Evidence.Loss is { } loss)
         {
-            Cause cause = loss.ToCause(subject.Workload);
-            return loss.IsInferred ? CheckVerdict.Unknown(cause.Text) : CheckVerdict.FromCause(cause);
+            return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
         }
 
         CheckVerdict? comparison = subject.Surroundings switch

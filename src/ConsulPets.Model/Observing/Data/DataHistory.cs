@@ -14,8 +14,8 @@ internal sealed record DataHistory
     /// <summary>Whether the servers have had only one leader. Only read if nothing else can date the data.</summary>
     public bool IsFirstTerm { get; init; }
 
-    /// <summary>Whether Events show a server before the current claims.</summary>
-    public bool HasEarlierPods { get; init; }
+    /// <summary>Whether Events show a server before the current claims. Null if they were not read.</summary>
+    public bool? HasEarlierPods { get; init; }
 
     /// <summary>When the chart's injector first reached a server. Only read if later claims suggest a loss.</summary>
     public DateTimeOffset? InjectorStart { get; init; }

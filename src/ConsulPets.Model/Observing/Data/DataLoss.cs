@@ -69,15 +69,14 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         }
 
         DatedBackup[] earlierBackups = [.. backups.Where(backup => backup.Time < time)];
-        bool isRenamed =
-            set.Workload.AcceptedLoss is null && !HadEarlierClaims(set, history) && earlierBackups.Length == 0;
+        bool hasRunBefore = earlierBackups.Length > 0 || (HasOnlyLaterClaims(set) && HadEarlierServers(set, history));
+        bool isRenamed = set.Workload.AcceptedLoss is null && !hasRunBefore;
         return new DataLoss(time)
         {
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
             LastBackup = FindLastBackup(earlierBackups, set.Workload),
             HasEarlierBackup = earlierBackups.Length > 0,
-            IsInferred =
-                !HadEarlierServers(set, history) && earlierBackups.Length == 0 && history.FormerClaims.Count == 0,
+            IsInferred = !hasRunBefore && history.FormerClaims.Count == 0,
         };
     }
 
@@ -151,11 +150,16 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     {
         DateTimeOffset? beforeClaims = FindOldestClaimTime(set) - SameMoment;
         bool servedInjector = history.InjectorStart > set.Workload.Created && history.InjectorStart < beforeClaims;
-        return history.HasEarlierPods || servedInjector || set.Workload.AcceptedLoss < beforeClaims;
+        return history.HasEarlierPods == true || servedInjector || set.Workload.AcceptedLoss < beforeClaims;
     }
 
     private static bool CanBeFirstClaims(PetSetObservation set, DataHistory history)
     {
+        if (history.HasEarlierPods is null)
+        {
+            return false;
+        }
+
         ObservedWorkload workload = set.Workload;
         DateTimeOffset claimTime = FindOldestClaimTime(set)!.Value;
 

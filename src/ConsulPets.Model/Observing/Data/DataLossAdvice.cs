@@ -25,11 +25,26 @@ internal static class DataLossAdvice
             };
         }
 
-        string condition = loss.IsInferred
-            ? "If there was no earlier data, if you have restored it, or if you do not need it"
-            : "If you have restored the data, or do not need it";
+        if (loss.IsInferred)
+        {
+            Advice otherwise = Advice.Run("Otherwise, to end this finding", Accept(loss, workload));
+            return cause with
+            {
+                Kind = CauseKind.EmptyStart,
+                Detail =
+                    $"The servers started empty{when}, later than their StatefulSet was created. "
+                    + "Unless that was their first start, all earlier data is lost.",
+                Remedy =
+                    $"If you need earlier data, restore a snapshot, as {Runbook} explains. "
+                    + otherwise.Format(workload.Scope),
+            };
+        }
+
         string acceptance = Advice
-            .Run($"{condition}, accept the loss. To do that", Accept(loss, workload))
+            .Run(
+                "If you have restored the data, or do not need it, accept the loss. To do that",
+                Accept(loss, workload)
+            )
             .Format(workload.Scope);
         if (loss.FormerClaims.Count > 0)
         {
@@ -48,14 +63,7 @@ internal static class DataLossAdvice
 
         if (!loss.HasEarlierBackup)
         {
-            return cause with
-            {
-                Detail = loss.IsInferred
-                    ? $"The servers started empty{when}, more than a day after their StatefulSet was created. "
-                        + "Unless that was their first start, all earlier data is lost."
-                    : cause.Detail,
-                Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}",
-            };
+            return cause with { Remedy = $"Restore a snapshot from before, as {Runbook} explains. {acceptance}" };
         }
 
         if (loss.LastBackup is not { } backup)

@@ -17,7 +17,8 @@ internal static class PetSetHealth
         }
 
         bool onlySeemsHealthy = cause.HidesBehindLeader && status == PetSetStatus.Healthy;
-        return (onlySeemsHealthy ? PetSetStatus.Degraded : status, cause.Detail);
+        string hiddenStatus = cause.Kind == CauseKind.EmptyStart ? PetSetStatus.Unknown : PetSetStatus.Degraded;
+        return (onlySeemsHealthy ? hiddenStatus : status, cause.Detail);
     }
 
     private static (string Status, string Message) EvaluateSymptoms(
