@@ -19,12 +19,17 @@ internal static class RestoreRules
     /// <summary>Refuses a backup of the empty servers, which the newest tested backup is after a loss.</summary>
     public static PlanRefusal? CheckIsFromBeforeLoss(RestoreRequest request, DataLoss? loss, ObservedWorkload workload)
     {
-        if (loss is null || request.Force || !request.IsBackupOf(workload) || !(request.Time >= loss.Time))
+        if (
+            loss is not { IsInferred: false }
+            || request.Force
+            || !request.IsBackupOf(workload)
+            || !(request.Time >= loss.Time)
+        )
         {
             return null;
         }
 
-        return loss.ToRefusal(workload, $"'{request.File}' is from after an empty start, so it needs -Force.");
+        return loss.ToRefusal(workload, $"'{request.File}' is from after a loss, so restoring it needs -Force.");
     }
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>

@@ -1,4 +1,7 @@
+using ConsulPets.Backups;
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Diagnostics;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Model.Tests.Observing;
 
@@ -175,6 +178,39 @@ public sealed class DataLossTests
         DataHistory history = Since(time) with { HasEarlierPods = null };
 
         Assert.True(DataLoss.Find(WithClaimsFrom(time, time, time), history)?.IsInferred);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_known_loss_refuses_a_later_backup_and_explains_a_timeout(bool hadPods)
+    {
+        DataLoss loss = DataLoss.Find(NewClaims, Since(Yesterday) with { HasEarlierPods = hadPods })!;
+        PetSetObservation set = NewClaims with { Cause = loss.ToCause(NewClaims.Workload) };
+        var backup = new ConsulBackup
+        {
+            Name = "later.snap",
+            PetSet = set.Workload.Name,
+            Namespace = set.Workload.Namespace,
+            Context = set.Context,
+            Time = Given.Now.UtcDateTime,
+            Size = 1,
+            IsTested = true,
+        };
+        var request = new RestoreRequest(
+            backup.Name,
+            new() { Time = Given.Now },
+            "previous.snap",
+            Force: false,
+            SkipTest: false
+        )
+        {
+            Backup = backup,
+        };
+        var timeout = new ConsulPetsException(ErrorId.WaitTimedOut, "Timed out.", "Wait again.", "consul");
+
+        Assert.Equal(hadPods, RestoreRules.CheckIsFromBeforeLoss(request, loss, set.Workload) is not null);
+        Assert.Equal(hadPods, CauseErrors.Explain(timeout, set, "Wait-ConsulPetSet", []).HasCause);
     }
 
     [Fact]

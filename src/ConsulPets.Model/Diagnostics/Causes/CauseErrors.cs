@@ -33,7 +33,7 @@ internal static class CauseErrors
         IEnumerable<string> parameters
     )
     {
-        if (set.Cause is not { } cause)
+        if (set.Cause is not { Kind: not CauseKind.EmptyStart } cause)
         {
             return error;
         }

@@ -27,6 +27,6 @@ internal static class PetSetStatus
     /// <summary>The token is missing or not valid, or the account cannot connect to the Pods.</summary>
     public const string NoAccess = nameof(NoAccess);
 
-    /// <summary>There is a leader, but the token cannot read the state of the servers.</summary>
+    /// <summary>There is a leader, but the token cannot read the servers, or they may have lost their data.</summary>
     public const string Unknown = nameof(Unknown);
 }

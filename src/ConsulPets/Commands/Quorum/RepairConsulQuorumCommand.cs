@@ -43,6 +43,7 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             StepTimeout,
             StopToken
         );
+        string? remainingCause = null;
         if (decision.IsDone)
         {
             var history = new DataHistoryReader(cluster, observation.Set)
@@ -50,10 +51,14 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
                 ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
             };
             DataLoss? loss = await history.FindLossAsync(StopToken);
-            loss?.ToRefusal(workload, $"'{workload.Name}' has a leader, but a repair cannot help.").Throw(target);
+            if (loss is { IsInferred: false })
+            {
+                loss.ToRefusal(workload, $"'{workload.Name}' has a leader, but a repair cannot help.").Throw(target);
+            }
+
+            remainingCause = loss?.ToCause(workload).Text;
         }
 
-        string? remainingCause = null;
         string result = $"Nothing to do: {target} has a leader.";
         if (!decision.IsDone)
         {
