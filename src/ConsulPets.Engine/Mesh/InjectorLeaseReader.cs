@@ -27,7 +27,7 @@ internal static class InjectorLeaseReader
             JsonElement? item = await cluster.Api.FindAsync(
                 KubernetesResource.Leases,
                 injector.Id.Namespace,
-                InjectorLease.Name,
+                ChartNames.InjectorLease,
                 timeoutToken
             );
             return item is { } lease

@@ -4,8 +4,6 @@ namespace ConsulPets.Mesh;
 /// <param name="Holder">The name of a Pod, an underscore, and a random ID. Empty if nobody holds the Lease.</param>
 internal sealed record InjectorLease(string Holder, DateTimeOffset? Acquired)
 {
-    public const string Name = "consul-controller-lock";
-
     /// <summary>
     /// How long a new injector can wait for the Lease of the previous one. The Lease lasts 90 seconds, and the injector
     /// tries to take it every 15 to 33 seconds, so the wait is about two minutes at most. The rest is a margin.

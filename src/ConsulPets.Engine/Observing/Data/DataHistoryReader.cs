@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Observing;
 
@@ -159,7 +158,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
         JsonElement? lease = await cluster.Api.FindAsync(
             KubernetesResource.Leases,
             workload.Namespace,
-            InjectorLease.Name,
+            ChartNames.InjectorLease,
             cancellationToken
         );
         return lease?.Created();
