@@ -26,7 +26,10 @@ public sealed class UnreachableSurvivorScenario
         string repair = $"Repair-ConsulQuorum consul -Path '{folder.Path}'";
 
         LoseTwoServers(ns, shell);
-        Assert.StartsWith("StartRepair", KilledProcess.Run(ns, repair, ["JoinServers"]), StringComparison.Ordinal);
+
+        // A repair that begins late first has to stop an empty server.
+        string? lastWrite = KilledProcess.Run(ns, repair, ["JoinServers", "StopEmptyServer"]);
+        Assert.StartsWith("StartRepair", lastWrite, StringComparison.Ordinal);
         Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");
         ns.RunIptables("consul-0", $"-D {Rule}");
         Wait.Until(() => ns.Api.TryPutKey("consul-0", "new"), "the survivor does not follow");
