@@ -36,6 +36,9 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
+    // The set whose Lease a calling method holds.
+    private static readonly AsyncLocal<string?> LockedSet = new();
+
     /// <summary>The message if the Lease is lost.</summary>
     public string LossMessage { get; init; } =
         $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, "
@@ -57,12 +60,22 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         CancellationToken cancellationToken
     ) => RunAsync(leaseCancellation => RepeatAsync(step, timeout, null, leaseCancellation), cancellationToken);
 
-    /// <summary>Runs a change that does not wait for anything, or that calls <see cref="RepeatAsync"/>.</summary>
+    /// <summary>
+    /// Runs a change that does not wait for anything, or that calls <see cref="RepeatAsync"/>. A change that is a part
+    /// of another one shares its Lease.
+    /// </summary>
     /// <param name="change">The change. Its token is canceled if the Lease is lost.</param>
     /// <exception cref="ConsulPetsException">PetSetIsLocked, LeaseLost, and the errors of the change.</exception>
     public async Task RunAsync(Func<CancellationToken, Task> change, CancellationToken cancellationToken)
     {
+        if (LockedSet.Value == workload.FullName)
+        {
+            await change(cancellationToken);
+            return;
+        }
+
         await using ClusterLock lease = await ClusterLock.TakeAsync(cluster, workload, cancellationToken);
+        LockedSet.Value = workload.FullName;
         using var leaseCancellation = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken,
             lease.LossToken

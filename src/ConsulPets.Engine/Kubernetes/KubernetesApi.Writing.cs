@@ -160,7 +160,7 @@ internal sealed partial class KubernetesApi
     /// <summary>Sends a merge patch as a dry run, which runs admission and defaults and stores nothing.</summary>
     public async Task<JsonElement> DryRunMergeAsync(
         KubernetesResource resource,
-        string namespaceName,
+        string? namespaceName,
         string name,
         JsonObject patch,
         CancellationToken cancellationToken

@@ -24,6 +24,12 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     /// <summary>Called before each request with its method and path, for example <c>GET api/v1/nodes</c>.</summary>
     public Action<string>? OnRequest { get; init; }
 
+    /// <summary>
+    /// Objects that another tool is about to write, by their paths. <see cref="FindAsync"/> returns them instead of the
+    /// stored ones, so that the checks of a plan see the cluster as it will be.
+    /// </summary>
+    public IReadOnlyDictionary<string, JsonElement>? PlannedObjects { get; init; }
+
     /// <returns>The object; null if it does not exist.</returns>
     public async Task<JsonElement?> FindAsync(
         KubernetesResource resource,
@@ -32,6 +38,11 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         CancellationToken cancellationToken
     )
     {
+        if (PlannedObjects?.TryGetValue(resource.Path(namespaceName, name), out JsonElement plannedObject) is true)
+        {
+            return plannedObject;
+        }
+
         var call = new KubernetesCall("get", resource, namespaceName, name);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Get,
@@ -191,14 +202,15 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         JsonObject manifest,
         bool force,
         bool dryRun,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        string fieldManager = FieldManager
     )
     {
         (string? namespaceName, string name) = GetNamespaceAndName(manifest);
         string path =
             resource.Path(namespaceName, name)
             + BuildQuery(
-                ("fieldManager", FieldManager),
+                ("fieldManager", fieldManager),
                 ("force", force ? "true" : "false"),
                 ("dryRun", dryRun ? "All" : null)
             );
@@ -217,10 +229,12 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         string? uid,
         CancellationToken cancellationToken,
         bool keepsDependents = false,
-        int? graceSeconds = null
+        int? graceSeconds = null,
+        bool dryRun = false
     )
     {
-        using StringContent content = CreateDeleteOptions(keepsDependents ? "Orphan" : "Background", uid, graceSeconds);
+        string propagation = keepsDependents ? "Orphan" : "Background";
+        using StringContent content = CreateDeleteOptions(propagation, uid, graceSeconds, dryRun);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Delete,
             resource.Path(namespaceName, name),
@@ -303,7 +317,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             : null;
     }
 
-    private static StringContent CreateDeleteOptions(string propagation, string? uid, int? graceSeconds = null)
+    private static StringContent CreateDeleteOptions(string propagation, string? uid, int? graceSeconds, bool dryRun)
     {
         var options = new JsonObject
         {
@@ -319,6 +333,11 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         if (graceSeconds is not null)
         {
             options["gracePeriodSeconds"] = graceSeconds;
+        }
+
+        if (dryRun)
+        {
+            options["dryRun"] = new JsonArray("All");
         }
 
         return new StringContent(options.ToJsonString(), Encoding.UTF8, "application/json");

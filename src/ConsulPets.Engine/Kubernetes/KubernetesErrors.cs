@@ -68,6 +68,14 @@ internal static class KubernetesErrors
         return error;
     }
 
+    /// <summary>Returns whether the API server has refused a request because one of these objects is missing.</summary>
+    public static bool IsAboutMissing(ConsulPetsException error, IEnumerable<string> names) =>
+        error.Request is { Message: var message }
+        && names.Any(name =>
+            message.Contains($"\"{name}\" not found", StringComparison.Ordinal)
+            || message.Contains($"with name {name} was found", StringComparison.Ordinal)
+        );
+
     private static ConsulPetsException CreateError(
         KubernetesConnection connection,
         KubernetesCall call,

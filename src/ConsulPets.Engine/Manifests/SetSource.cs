@@ -64,8 +64,11 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
         try
         {
             (JsonObject? helmWorkload, _) = await ReadHelmReleaseAsync(HelmRevision.Deployed, cancellationToken);
-            await PatchWithRetriesAsync(resource, workload.Name, liveWorkload =>
-                CreateReleasePatch(liveWorkload, helmWorkload)
+            await PatchAsync(
+                resource,
+                workload.Name,
+                liveWorkload => CreateReleasePatch(liveWorkload, helmWorkload),
+                cancellationToken
             );
 
             // A GitOps controller takes fields by force, and the owners of a file show whether it has changed.
@@ -74,14 +77,7 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
                 return true;
             }
 
-            JsonElement patchedWorkload = await cluster.GetAsync(workload, cancellationToken);
-            foreach (string name in new TemplateReferences(patchedWorkload).ConfigMaps)
-            {
-                await PatchWithRetriesAsync(KubernetesResource.ConfigMaps, name, static map =>
-                    ManagingTool.Identify(map) is null ? null : new FieldOwners(map).CreateReleasePatch([])
-                );
-            }
-
+            await ReleaseFilesAsync(cancellationToken);
             return true;
         }
         catch (ConsulPetsException exception)
@@ -92,19 +88,43 @@ internal sealed class SetSource(ClusterConnection cluster, ObservedWorkload work
             );
             return false;
         }
+    }
 
-        Task PatchWithRetriesAsync(KubernetesResource kind, string name, Func<JsonElement, JsonObject?> createPatch) =>
-            ConflictRetry.RunAsync(kind, name, async () =>
-            {
-                JsonElement? item = await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken);
-                JsonObject? patch = item is null ? null : createPatch(item.Value);
-                return patch is null || await SendAsync(kind, name, patch);
-            });
+    /// <summary>Patches the set or another object in its namespace, and repeats that after a conflict.</summary>
+    /// <param name="createPatch">Returns the patch for the object as it is now. Null to leave the object.</param>
+    public Task PatchAsync(
+        KubernetesResource kind,
+        string name,
+        Func<JsonElement, JsonObject?> createPatch,
+        CancellationToken cancellationToken
+    )
+    {
+        return ConflictRetry.RunAsync(kind, name, async () =>
+        {
+            JsonElement? item = await cluster.Api.FindAsync(kind, workload.Namespace, name, cancellationToken);
+            JsonObject? patch = item is null ? null : createPatch(item.Value);
+            return patch is null || await SendAsync(patch);
+        });
 
-        Task<bool> SendAsync(KubernetesResource kind, string name, JsonObject patch) =>
+        Task<bool> SendAsync(JsonObject patch) =>
             kind == resource
                 ? new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken)
                 : cluster.Api.TryMergeAsync(kind, workload.Namespace, name, patch, cancellationToken);
+    }
+
+    /// <summary>Releases the ownership of the files in the ConfigMaps of a set that another tool applies.</summary>
+    public async Task ReleaseFilesAsync(CancellationToken cancellationToken)
+    {
+        JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+        foreach (string name in new TemplateReferences(liveWorkload).ConfigMaps)
+        {
+            await PatchAsync(
+                KubernetesResource.ConfigMaps,
+                name,
+                static map => ManagingTool.Identify(map) is null ? null : new FieldOwners(map).CreateReleasePatch([]),
+                cancellationToken
+            );
+        }
     }
 
     /// <summary>

@@ -83,6 +83,14 @@ internal static class WorkloadReader
                 is { } snapshotText
                 ? OperationAnnotation.TryRead<UpgradeSnapshot>(snapshotText)
                 : null,
+            ReleaseChange = workload.TextOrNull("metadata", "annotations", ReleaseChange.AnnotationName)
+                is { } changeText
+                ? OperationAnnotation.TryRead<ReleaseChange>(changeText)
+                : null,
+            IncompleteReleases = workload.TextOrNull("metadata", "annotations", ReleaseChange.IncompleteAnnotation)
+                is { } revisionsText
+                ? OperationAnnotation.TryRead<long[]>(revisionsText) ?? []
+                : [],
             Restore = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RestoreAnnotation),
             Operation = OperationAnnotation.TryRead<OperationState>(
                 workload.Annotations().GetValueOrDefault(OperationAnnotation.Name)

@@ -68,7 +68,7 @@ internal sealed class OperationObserver(
         {
             Prerequisites = new StartPrerequisiteReader(cluster, operation, template?.Template)
             {
-                CreatedConfigMap = template?.ConfigMap?.Name(),
+                CreatedObjects = template?.CreatedObjects ?? [],
             },
             InPlace = operation.InPlace ? inPlace : null,
             Operation = operation,

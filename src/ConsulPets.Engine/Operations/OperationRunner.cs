@@ -33,15 +33,7 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
         var borrowed = new BorrowedSettingsTracker(cluster, rollout.Workload);
         try
         {
-            if (rollout.Operation.Purpose == RunPurpose.Protection)
-            {
-                // PetSetProtector already holds the Lease.
-                await ChangeAsync(cancellationToken);
-            }
-            else
-            {
-                await OperationLoop.CreateStepRunner(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
-            }
+            await OperationLoop.CreateStepRunner(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
         }
         catch
         {

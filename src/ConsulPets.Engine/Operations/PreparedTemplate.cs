@@ -20,6 +20,16 @@ internal sealed record PreparedTemplate(
     /// <summary>The template as the API server would store it.</summary>
     public JsonElement Template { get; init; }
 
+    /// <summary>Null unless Helm will write the template, and the plan only rehearses its rollout.</summary>
+    public Rehearsal? Rehearsal { get; init; }
+
+    /// <summary>The template from which Pods get their files when they try the image and the settings.</summary>
+    public JsonElement TrialTemplate => Rehearsal?.TrialTemplate ?? Template;
+
+    /// <summary>The names of the objects that do not exist yet, and that are created before the template.</summary>
+    public IReadOnlyList<string> CreatedObjects =>
+        ConfigMap is null ? Rehearsal?.CreatedObjects ?? [] : [ConfigMap.Name()];
+
     /// <inheritdoc cref="ConsulPets.Operations.OperationRequest.ReplacedTemplate"/>
     public string? ReplacedHash { get; init; }
 
@@ -48,3 +58,8 @@ internal sealed record PreparedTemplate(
     /// <summary>The CronJob that saves and tests backups with the new image. Null if it does not change.</summary>
     public ManifestObject? BackupCronJob { get; init; }
 }
+
+/// <summary>What a plan must know about the objects that Helm writes together with a template.</summary>
+/// <param name="TrialTemplate">The template with temporary copies of the files that Helm will write.</param>
+/// <param name="CreatedObjects">The names of the objects that Helm or its hooks create.</param>
+internal sealed record Rehearsal(JsonElement TrialTemplate, IReadOnlyList<string> CreatedObjects);

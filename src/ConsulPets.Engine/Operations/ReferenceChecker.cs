@@ -8,10 +8,8 @@ namespace ConsulPets.Engine.Operations;
 /// Checks whether the Secrets and ConfigMaps of a Pod template exist. Kubernetes accepts a Pod without them, but the
 /// kubelet does not start it.
 /// </summary>
-/// <param name="newConfigMapName">
-/// The name of a ConfigMap that the operation creates together with the template.
-/// </param>
-internal sealed class ReferenceChecker(ClusterConnection cluster, string? newConfigMapName)
+/// <param name="createdObjects">The names of the objects that are created together with the template.</param>
+internal sealed class ReferenceChecker(ClusterConnection cluster, IReadOnlyList<string> createdObjects)
 {
     public async Task<PlanRefusal?> FindRefusalAsync(
         ObservedWorkload workload,
@@ -22,9 +20,7 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? newCon
         JsonObject owner = new() { ["spec"] = new JsonObject { ["template"] = JsonObject.Create(template) } };
         var templateReferences = new TemplateReferences(JsonSerializer.SerializeToElement(owner));
         IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = templateReferences
-            .RequiredEntries.Where(reference =>
-                reference.Resource != KubernetesResource.ConfigMaps || reference.Name != newConfigMapName
-            )
+            .RequiredEntries.Where(reference => !createdObjects.Contains(reference.Name))
             .GroupBy(static reference => (reference.Resource, reference.Name));
         Task<PlanRefusal?>[] checks =
         [

@@ -18,8 +18,8 @@ internal sealed class StartPrerequisiteReader(
     JsonElement? template
 )
 {
-    /// <summary>The name of the ConfigMap that the operation creates together with the template.</summary>
-    public string? CreatedConfigMap { get; init; }
+    /// <inheritdoc cref="PreparedTemplate.CreatedObjects"/>
+    public IReadOnlyList<string> CreatedObjects { get; init; } = [];
 
     private string? checkedFingerprint;
     private PlanRefusal? refusal;
@@ -69,7 +69,7 @@ internal sealed class StartPrerequisiteReader(
     {
         PlanRefusal?[] refusals = await Task.WhenAll(
             CheckAdmissionAsync(set, workloadJson, cancellationToken),
-            new ReferenceChecker(cluster, CreatedConfigMap).FindRefusalAsync(
+            new ReferenceChecker(cluster, CreatedObjects).FindRefusalAsync(
                 set.Workload,
                 GetDesiredTemplate(workloadJson),
                 cancellationToken
@@ -95,6 +95,10 @@ internal sealed class StartPrerequisiteReader(
                 CreateDryRunPod(workload, workloadJson, GetDesiredTemplate(workloadJson)),
                 cancellationToken
             );
+        }
+        catch (ConsulPetsException exception) when (KubernetesErrors.IsAboutMissing(exception, CreatedObjects))
+        {
+            cluster.OnVerbose?.Invoke($"{workload.FullName}: cannot try a new Pod yet: {exception.Message}");
         }
         catch (ConsulPetsException exception) when (AdmissionRejection.FromException(exception) is { } rejection)
         {

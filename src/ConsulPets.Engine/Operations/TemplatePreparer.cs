@@ -108,6 +108,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         return preparedTemplate with { AddsRecoveryToken = await lacksTokenTask };
     }
 
+    /// <summary>Returns the template that Helm will write, from the result of its dry run.</summary>
+    public static PreparedTemplate PrepareRehearsal(JsonElement workloadJson, JsonElement result, Rehearsal rehearsal)
+    {
+        JsonObject patch = MergePatch.Between(CopyTemplate(workloadJson), CopyTemplate(result));
+        return Describe(workloadJson, result, patch, null) with { Rehearsal = rehearsal };
+    }
+
     /// <summary>Returns the template for other stages of protection, or the current one if they are the same.</summary>
     public Task<PreparedTemplate> PrepareProtectionAsync(
         ObservedWorkload workload,
@@ -342,21 +349,33 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             );
         }
 
-        JsonElement result = patchedWorkload.GetProperty("spec").GetProperty("template");
+        return Describe(workloadJson, patchedWorkload, patch, configMap) with
+        {
+            Mutation = mutation,
+            BackupCronJob = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
+                workloadJson.Template(),
+                patchedWorkload.Template(),
+                cancellationToken
+            ),
+        };
+    }
+
+    private static PreparedTemplate Describe(
+        JsonElement workloadJson,
+        JsonElement patchedWorkload,
+        JsonObject patch,
+        JsonObject? configMap
+    )
+    {
+        JsonElement result = patchedWorkload.Template();
         return new PreparedTemplate(patch, OperationAnnotation.ComputeHash(result), configMap)
         {
             Template = result,
-            Mutation = mutation,
             ChangesVolumes = !JsonNode.DeepEquals(
                 GetVolumesWithoutGuard(CopyTemplate(workloadJson)),
                 GetVolumesWithoutGuard(CopyTemplate(patchedWorkload))
             ),
             ReplacedHash = OperationAnnotation.ComputeHash(workloadJson.Template()),
-            BackupCronJob = await new BackupScheduler(cluster, workload).PlanCronJobUpdateAsync(
-                workloadJson.Template(),
-                result,
-                cancellationToken
-            ),
         };
 
         static JsonNode? GetVolumesWithoutGuard(JsonObject template)

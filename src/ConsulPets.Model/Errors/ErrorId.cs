@@ -186,6 +186,12 @@ public enum ErrorId
     [ErrorKind(ErrorKind.InvalidOperation)]
     GossipNotEncrypted,
 
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    HelmFailed,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    HelmNotUsable,
+
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     ImageNotChecked,
 
@@ -448,6 +454,21 @@ public enum ErrorId
     RaftPeersUnavailable,
 
     [ErrorKind(ErrorKind.InvalidArgument)]
+    ReleaseAmbiguous,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ReleaseDiffers,
+
+    [ErrorKind(ErrorKind.ResourceBusy)]
+    ReleaseIsPending,
+
+    [ErrorKind(ErrorKind.ObjectNotFound)]
+    ReleaseNotFound,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ReleaseRejected,
+
+    [ErrorKind(ErrorKind.InvalidArgument)]
     ReplicasInvalid,
 
     [ErrorKind(ErrorKind.ResourceExists)]
@@ -503,6 +524,9 @@ public enum ErrorId
 
     [ErrorKind(ErrorKind.InvalidOperation)]
     ServersNotConnected,
+
+    [ErrorKind(ErrorKind.InvalidOperation)]
+    ServersWouldSplit,
 
     [ErrorKind(ErrorKind.ObjectNotFound)]
     ServiceNotFound,

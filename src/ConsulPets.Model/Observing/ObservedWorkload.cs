@@ -147,6 +147,12 @@ internal sealed record ObservedWorkload
 
     public UpgradeSnapshot? UpgradeSnapshot { get; init; }
 
+    /// <summary>Null unless an upgrade or a rollback of the Helm release is running, or has not succeeded.</summary>
+    public ReleaseChange? ReleaseChange { get; init; }
+
+    /// <summary>The revisions of the Helm release that never reached all servers and Pods.</summary>
+    public IReadOnlyList<long> IncompleteReleases { get; init; } = [];
+
     /// <inheritdoc cref="DataLoss.AcceptedAnnotation"/>
     public DateTimeOffset? AcceptedLoss { get; init; }
 

@@ -21,7 +21,7 @@ internal sealed record Waivers
 
     /// <summary>
     /// Whether servers stop although no Pod has tried the image and the configuration files, their license has ended,
-    /// or a new topology spread needs more nodes.
+    /// or a new topology spread needs more nodes. A new image that rejects the files is still refused.
     /// </summary>
     public bool Preflight { get; init; }
 

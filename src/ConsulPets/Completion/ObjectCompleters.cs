@@ -92,6 +92,23 @@ public sealed class PetSetCompleter : ObjectCompleter
     }
 }
 
+/// <summary>Completes the Helm releases that have Consul servers.</summary>
+public sealed class ReleaseCompleter : ObjectCompleter
+{
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        CompletionTarget target,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<ObservedWorkload> sets = await target.Cluster.Observer.FindWorkloadsAsync(
+            target.Namespace,
+            null,
+            cancellationToken
+        );
+        return sets.Select(static set => set.Release).OfType<string>().Distinct();
+    }
+}
+
 /// <summary>Completes Consul servers.</summary>
 public sealed class PetCompleter : ObjectCompleter
 {

@@ -1,7 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Reports;
 using ConsulPets.Engine.Security;
 using ConsulPets.Formatting;
 using ConsulPets.Manifests;
@@ -34,24 +33,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
     )
     {
         cluster = WithProgress(cluster, $"{terms.Active} {workload.FullName}");
-        string? planNote = UpgradeRules.CheckSnapshotLocation(snapshotPath, CIJob.IsRunning);
-        string? fullPath = snapshotPath is null ? null : await ResolvePathAsync(snapshotPath);
-        var saver = new UpgradeSaver(cluster, fullPath)
-        {
-            PlanNote = planNote,
-            OnSaved = path =>
-            {
-                string message =
-                    $"The snapshot of {workload.FullName} from before the update contains secrets, and is in {path}";
-                Notify($"{message}\n{planNote}".TrimEnd());
-            },
-            OnMoved = path => Notify($"The earlier snapshot with this name is now in {path}"),
-            OnUnwritable = reason =>
-                WarnAsync(
-                    $"Cannot save a snapshot before the change of {workload.FullName}. "
-                        + $"{Phrases.EndWithPeriod(reason)} Specify a writable -SnapshotPath."
-                ),
-        };
+        UpgradeSaver saver = await CreateSaverAsync(cluster, workload, snapshotPath);
         return new RolloutPreparer(cluster, Force) { Saver = skipsSnapshot ? null : saver };
     }
 

@@ -87,7 +87,11 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         using var nginx = new Nginx(ns.Cluster);
         Parallel.Invoke(() => UseStrictly(ns, UseStatefulSet), () => UseStrictly(daemons, UseDaemonSet));
         nginx.AssertRequestsAreSmall();
-        Assert.Equal(Cmdlets(File.ReadAllText(Repository.Manifest)).Order(), used.Distinct().Order());
+
+        // The commands for releases need the rights of Helm, which depend on the chart. See ReleaseUpgradeScenario.
+        IEnumerable<string> cmdlets = Cmdlets(File.ReadAllText(Repository.Manifest))
+            .Except(["Update-ConsulRelease", "Undo-ConsulRelease"]);
+        Assert.Equal(cmdlets.Order(), used.Distinct().Order());
         ns.AssertNoSecretLeaked();
         Compare(ClusterRoleFile.Operator, recorder.GetUsedRights(roles.TokenOf("operator")), OperatorOnOtherClusters);
 

@@ -68,6 +68,12 @@ public static class HazardTable
         "Update-ConsulManagementToken"
     );
 
+    private static readonly Unaffected Releases = new(
+        "They rehearse and run the operations of Update-ConsulPetSet. They need Helm, so see ReleaseUpgradeScenario.",
+        "Update-ConsulRelease",
+        "Undo-ConsulRelease"
+    );
+
     private static readonly Unaffected NoRestart = new(
         "They neither stop nor start a server.",
         [.. Backups, .. Requests, Restore, Import]
@@ -96,6 +102,7 @@ public static class HazardTable
             ),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -117,6 +124,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -134,6 +142,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -149,6 +158,7 @@ public static class HazardTable
             ),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -166,6 +176,7 @@ public static class HazardTable
             new Unaffected("Consul rejects a reload of such files, and keeps running.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -188,6 +199,7 @@ public static class HazardTable
             ),
             new Unaffected("They change only objects of their own set, and no server.", [.. Backups, Import]),
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -210,6 +222,7 @@ public static class HazardTable
             new Unaffected("It refuses the snapshot of another datacenter, federated or not.", Restore),
             new Unaffected("They concern only their own datacenter.", [.. Backups, .. Requests, Import]),
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -238,6 +251,7 @@ public static class HazardTable
                 Backups
             ),
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -256,6 +270,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -289,6 +304,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -323,6 +339,7 @@ public static class HazardTable
             new Unaffected("They do not depend on the Pod template or the size.", [.. Requests, Restore]),
             new Unaffected("They change only the backups.", Backups),
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -354,6 +371,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -382,6 +400,7 @@ public static class HazardTable
             new Unaffected("They restart no server.", Rotations),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
         new(
@@ -401,6 +420,7 @@ public static class HazardTable
             ),
             NoRestart,
             RotateToken,
+            Releases,
             Files
         ),
     ];

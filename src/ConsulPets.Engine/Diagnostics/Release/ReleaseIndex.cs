@@ -7,17 +7,18 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Lists the revisions of Helm releases by the labels of their Secrets, and reads no content.</summary>
 internal static class ReleaseIndex
 {
-    /// <summary>Returns the revisions of each release that are not superseded, with the newest one first.</summary>
+    /// <summary>Returns the revisions of each release, with the newest one first.</summary>
     /// <param name="release">Null for all releases of the namespace.</param>
     public static async Task<ILookup<string, ReleaseRevision>> ListAsync(
         KubernetesApi api,
         string namespaceName,
         string? release,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool includesSuperseded = false
     )
     {
         var revisions = new List<(string Release, ReleaseRevision Revision)>();
-        string selector = "owner=helm,status!=superseded";
+        string selector = includesSuperseded ? "owner=helm" : "owner=helm,status!=superseded";
         await api.ForEachAsync(
             KubernetesResource.Secrets,
             namespaceName,

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
@@ -13,7 +12,7 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
     private const int MaxObjects = 400;
     private const int MaxParallelReads = 16;
 
-    private readonly ConcurrentDictionary<(string, string), Lazy<Task<KubernetesResource?>>> resources = [];
+    private readonly ResourceFinder resources = new(cluster.Api);
 
     /// <param name="earlier">The revision before, whose objects a failed upgrade can have left.</param>
     public async Task<ReleaseObject[]> ReadAsync(
@@ -54,7 +53,7 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
         ObservedFailure? failure = await cluster.RunOptionalAsync(
             async token =>
             {
-                resource = await FindResourceAsync(entry, token);
+                resource = await resources.FindAsync($"{entry.Manifest["apiVersion"]}", entry.Kind, token);
                 live = resource is null ? null : await FindAsync(resource, entry, token);
             },
             cancellationToken,
@@ -84,15 +83,6 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
         {
             LastWrite = json.LastWriteTime(),
         };
-    }
-
-    private Task<KubernetesResource?> FindResourceAsync(Entry entry, CancellationToken cancellationToken)
-    {
-        string apiVersion = $"{entry.Manifest["apiVersion"]}";
-        var lookup = new Lazy<Task<KubernetesResource?>>(() =>
-            cluster.Api.FindResourceAsync(apiVersion, entry.Kind, cancellationToken)
-        );
-        return resources.GetOrAdd((apiVersion, entry.Kind), lookup).Value;
     }
 
     // The release can also have the Secrets of an application, so only their metadata is read.

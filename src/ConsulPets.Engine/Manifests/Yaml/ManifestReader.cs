@@ -34,6 +34,8 @@ internal sealed class ManifestReader
         this.allowsTemplateText = allowsTemplateText;
     }
 
+    private bool AllowsRepeatedKeys { get; init; }
+
     /// <param name="allowsTemplateText">Whether a value without quotation marks can contain '{{'.</param>
     /// <exception cref="ConsulPetsException">ManifestInvalid, ManifestNotRendered, ManifestTooLarge.</exception>
     public static IReadOnlyList<ManifestNode> Read(string text, IYamlErrors errors, bool allowsTemplateText = false)
@@ -68,6 +70,14 @@ internal sealed class ManifestReader
             index - precedingText.LastIndexOf('\n'),
             FormattableString.Invariant($"the control character U+{(int)text[index]:X4} is not allowed")
         );
+    }
+
+    /// <summary>Reads what Helm has rendered. As in Helm, the last of two equal keys counts.</summary>
+    public static IReadOnlyList<ManifestNode> ReadRendered(string text, IYamlErrors errors)
+    {
+        var reader = new ManifestReader(text, errors, allowsTemplateText: true) { AllowsRepeatedKeys = true };
+        reader.Parse();
+        return reader.documents;
     }
 
     private void Parse()
@@ -232,7 +242,12 @@ internal sealed class ManifestReader
             return;
         }
 
-        if (!map.TryAdd(new ManifestEntry(pendingKey, node)))
+        if (AllowsRepeatedKeys && map.FindEntry(pendingKey.Text) is not null)
+        {
+            map.Entries.RemoveAll(entry => entry.Key.Text == pendingKey.Text);
+        }
+
+        if (!map.TryAdd(new ManifestEntry(pendingKey, node)) && !AllowsRepeatedKeys)
         {
             int firstLine = map.FindEntry(pendingKey.Text)!.Key.Line;
             throw errors.CreateInvalidError(

@@ -151,7 +151,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutContext
             JsonObject pod = ImageCheckPod.Build(
                 workload,
                 $"{workload.Name}-image-check",
-                template,
+                subject.Template?.TrialTemplate ?? template,
                 imageName,
                 node,
                 subject.Template?.ConfigMap

@@ -53,7 +53,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         if (check.ValidationError is { } validationError && !await IsCurrentConfigurationValidAsync())
         {
             ImageRules
-                .CheckFiles(workload, check, IsStartKnown(workload), areWritten: configMap is null)
+                .CheckFiles(workload, check, IsStartKnown(workload), areWritten: configMap is null, isNewImage: true)
                 ?.Throw(workload.FullName);
             cluster.OnWarning?.Invoke(
                 $"Cannot check whether '{image}' accepts the configuration of the servers: "
@@ -105,6 +105,39 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
             JsonObject pod = ImageCheckPod.Build(workload, name, currentTemplate, server.Image, server.Node, null);
             ImageCheck result = await RunAsync(pod, cancellationToken);
             return result is { Version: not null, ValidationError: null };
+        }
+    }
+
+    /// <summary>
+    /// Refuses a new image that rejects the settings, because it would crash a server that works. Nothing else counts,
+    /// so this check also runs with -Force.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">ImageNotUsable.</exception>
+    public async Task RefuseCertainCrashAsync(
+        ObservedWorkload workload,
+        PreparedTemplate template,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
+        if (pods.FirstOrDefault(pod => pod.Ready && pod.Image != template.Image) is not { } server)
+        {
+            return;
+        }
+
+        cluster.OnWaiting?.Invoke($"checking the image {template.Image}");
+        JsonObject pod = ImageCheckPod.Build(
+            workload,
+            $"{workload.Name}-image-check",
+            template.TrialTemplate,
+            template.Image,
+            server.Node,
+            template.ConfigMap
+        );
+        ImageCheck check = await RunAsync(pod, cancellationToken);
+        if (ImageRules.RefusesFiles(check, IsStartKnown(workload)))
+        {
+            ImageRules.CheckImage(workload, [server.Image], template.Image, check)?.Throw(workload.FullName);
         }
     }
 
@@ -176,7 +209,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     )
     {
         cluster.OnWaiting?.Invoke("validating the settings");
-        JsonElement template = preparedTemplate?.Template ?? await ReadTemplateAsync(workload, cancellationToken);
+        JsonElement template = preparedTemplate?.TrialTemplate ?? await ReadTemplateAsync(workload, cancellationToken);
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         string? node = pods.FirstOrDefault(static pod => pod.Ready)?.Node;

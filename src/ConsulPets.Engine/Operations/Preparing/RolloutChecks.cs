@@ -146,7 +146,7 @@ internal sealed class RolloutChecks(
             await admissionChecker.CheckImagesAsync(cancellationToken);
             Task<ImageCheck?> serverImageTask = imageChecker.CheckAsync(
                 view.Workload,
-                subject.Template?.Template,
+                subject.Template?.TrialTemplate,
                 cancellationToken,
                 subject.Template?.ConfigMap
             );
@@ -154,12 +154,16 @@ internal sealed class RolloutChecks(
                 serverImageTask,
                 imageChecker.CheckInitImagesAsync(
                     view.Workload,
-                    subject.Template?.Template,
+                    subject.Template?.TrialTemplate,
                     InitImages,
                     cancellationToken
                 )
             );
             check = await serverImageTask;
+        }
+        else if (subject.Template is { } template && view.Operation.Purpose == RunPurpose.Command)
+        {
+            await imageChecker.RefuseCertainCrashAsync(view.Workload, template, cancellationToken);
         }
 
         // The check of an image validates the files too.
@@ -258,7 +262,8 @@ internal sealed class RolloutChecks(
 
     private async Task<RolloutFinding> CheckCertificateAsync(CancellationToken cancellationToken)
     {
-        if (!subject.ChangesServers)
+        bool isRenewedByHelm = subject.Template?.Rehearsal is not null && view.Workload.Credentials.IsIssuedByChart;
+        if (!subject.ChangesServers || isRenewedByHelm)
         {
             return RolloutFinding.None;
         }

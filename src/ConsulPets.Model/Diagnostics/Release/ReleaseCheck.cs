@@ -17,8 +17,16 @@ internal static partial class ReleaseCheck
     // A running Helm notices within seconds that its objects are ready.
     private static readonly TimeSpan MaxReactionTime = TimeSpan.FromMinutes(1);
 
-    public static CheckVerdict Run(CheckSubject subject) =>
-        Evaluate(subject.Surroundings.Release!, subject.Observation.ObservedAt, subject.Surroundings.Deep is not null);
+    public static CheckVerdict Run(CheckSubject subject)
+    {
+        ObservedWorkload servers = subject.Observation.Workload;
+        CheckVerdict verdict = Evaluate(
+            subject.Surroundings.Release!,
+            subject.Observation.ObservedAt,
+            subject.Surroundings.Deep is not null
+        );
+        return servers is { ReleaseChange.IsHeld: true, IsOnDelete: true } ? DescribeHold(servers, verdict) : verdict;
+    }
 
     /// <summary>Returns whether only the objects of a revision can show that Helm has stopped applying it.</summary>
     public static bool NeedsObjects(ReleaseRevision revision, DateTimeOffset now) =>
@@ -58,6 +66,25 @@ internal static partial class ReleaseCheck
         return revision.IsPending
             ? DescribePending(release, revision, subject, finding, now)
             : DescribeFailure(release, revision, subject, finding);
+    }
+
+    // The command that has taken the hold also completes a pending revision, so no other advice applies.
+    private static CheckVerdict DescribeHold(ObservedWorkload servers, CheckVerdict verdict)
+    {
+        ReleaseChange change = servers.ReleaseChange!;
+        string command = change.RollbackTo is null ? "Update-ConsulRelease" : "Undo-ConsulRelease";
+        string detail =
+            Invariant(
+                $"{command} has not completed revision {change.Revision} of the Helm release '{servers.Release}'. "
+            )
+            + "It holds the servers, so a plain 'helm upgrade' does not reach them. "
+            + "If that command is no longer running, run it again, or go back.";
+        return new CheckVerdict(
+            verdict.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
+            detail,
+            new Suggestion.Show($"Undo-ConsulRelease {servers.Release} -WhatIf"),
+            [servers.Release!]
+        );
     }
 
     private static CheckVerdict DescribeFailure(

@@ -107,11 +107,13 @@ internal static class ImageRules
     /// only an unreadable file counts.
     /// </param>
     /// <param name="areWritten">Whether the files are in the cluster already.</param>
+    /// <param name="isNewImage">Whether the check is that of a new image, which -Force does not skip.</param>
     public static PlanRefusal? CheckFiles(
         ObservedWorkload workload,
         ImageCheck check,
         bool isStartKnown,
-        bool areWritten = true
+        bool areWritten = true,
+        bool isNewImage = false
     )
     {
         if (check.ValidationError is not { } configError || !RefusesFiles(check, isStartKnown))
@@ -120,13 +122,14 @@ internal static class ImageRules
         }
 
         string source = workload.GitOpsController is not null ? "Git" : workload.DeploymentTool ?? "the ConfigMap";
+        string? forceAdvice = isNewImage ? null : " To skip this check, use -Force.";
         return new PlanRefusal(
             ErrorId.ServerConfigInvalid,
             $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': "
                 + $"{configError.TrimEnd('.')}. This command has stopped no server.",
             areWritten
                 ? $"Correct the setting in {source} now, because a server that restarts reads the same files. "
-                    + "Then retry. To skip this check, use -Force."
+                    + $"Then retry.{forceAdvice}"
                 : "Correct the setting, then retry."
         );
     }

@@ -7,7 +7,6 @@ using ConsulPets.Formatting;
 using ConsulPets.Hosting;
 using ConsulPets.Operations;
 using ConsulPets.Raft;
-using ConsulPets.Storage;
 
 namespace ConsulPets.Commands;
 
@@ -44,31 +43,23 @@ public sealed partial class UpdateConsulPetSetCommand
         string target = workload.FullName;
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(WithProgress(cluster, activity), workload, StorageSize, StorageClass);
-        (StorageSettings desiredStorage, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(
-            StopToken
-        );
-        OperationRequest resetRequest = VolumeReplacement.CreateReset(
-            new OperationRequest { Kind = OperationKind.Reset },
-            StopAfter,
-            StoragePlanner.GetServersToReplace(desiredStorage, storage.Volumes)
-        );
         RolloutPreparer preparer = CreatePreparer(cluster, workload, Terms);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, resetRequest, null, StopToken);
-        var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, desiredStorage, storage, rollout.Observation);
-        plan.Refusal?.Throw(target);
+        VolumeChange change = await VolumeChange.PrepareAsync(updater, preparer, workload, StopAfter, StopToken);
+        VolumeReplacement plan = change.Plan;
         if (plan.IsDone)
         {
             await NotifyAsync($"Nothing to do: the volumes of {target} already have these settings.");
             return;
         }
 
-        var change = new StorageChange(cluster, workload, preparer, rollout, plan, activity);
-        if (!await ConfirmStorageChangeAsync(change, desiredStorage, storage, tool))
+        if (!await ConfirmStorageChangeAsync(cluster, workload, change))
         {
             return;
         }
 
-        await this.RunWithEventsAsync(cluster, namespaceName, workload.Name, () => ChangeStorageAsync(change, updater));
+        await this.RunWithEventsAsync(cluster, namespaceName, workload.Name, () =>
+            change.RunAsync(cluster, preparer, CreateRunner, StepTimeout, StopToken)
+        );
         await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
         if (plan.BusyRefusal is { } conflict)
         {
@@ -81,28 +72,27 @@ public sealed partial class UpdateConsulPetSetCommand
         string result = $"Changed the volumes of {target}.";
         if (plan.Servers.Count > 0)
         {
-            result = CatalogRules.AppendLostTokenNote(result, rollout.Observation.Set);
+            result = CatalogRules.AppendLostTokenNote(result, change.Rollout.Observation.Set);
         }
 
         await FinishAsync(cluster, workload, result);
+
+        OperationRunner CreateRunner(PreparedRollout reset) =>
+            new OperationProgress(this, activity, reset.Plan).CreateRunner(cluster, preparer);
     }
 
     private async Task<bool> ConfirmStorageChangeAsync(
-        StorageChange change,
-        StorageSettings desiredStorage,
-        StorageObservation storage,
-        ManagingTool? tool
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        VolumeChange change
     )
     {
-        var (cluster, workload, _, rollout, plan, _) = change;
-
-        // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
-        RolloutChange pendingChange = plan.BusyRefusal is null ? rollout.Change : RolloutChange.None;
-        pendingChange.CheckIncompleteUpdate(rollout.View)?.Throw(workload.FullName);
-        bool changesTemplate = storage.Template is { } template && !template.Meets(desiredStorage);
+        PreparedRollout rollout = change.Rollout;
+        RolloutChange pendingChange = change.PendingChange;
+        bool changesTemplate = change.Storage.Template is { } template && !template.Meets(change.Desired);
         string[] writes = changesTemplate ? ["the volume claim template"] : [];
         string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.GitOps);
-        if (tool is not null && workload.GitOpsController is null)
+        if (change.Tool is { } tool && workload.GitOpsController is null)
         {
             await WarnAsync(
                 $"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there (in HashiCorp's "
@@ -110,106 +100,9 @@ public sealed partial class UpdateConsulPetSetCommand
             );
         }
 
-        string question = $"Change the volumes of {DescribePetSet(cluster, workload)}?";
-        if (plan.Servers.Count > 0)
-        {
-            string servers = string.Join(", ", plan.Servers);
-            question += $" These servers restart with an empty volume, one at a time: {servers}.";
-        }
-
-        ConsulPetPlan? resetPlan = plan.Preview;
-        if (resetPlan is not null)
-        {
-            resetPlan = resetPlan with { Steps = [.. rollout.FirstSteps, .. resetPlan.Steps] };
-        }
-        string steps = TableText.FormatPlan(
-            workload.FullName,
-            StorageOutline.GetSteps(workload.Name, desiredStorage, storage, resetPlan, plan.LaterServers)
-        );
+        string question = $"Change the volumes of {DescribePetSet(cluster, workload)}? {change.Replacement}".TrimEnd();
+        string steps = TableText.FormatPlan(workload.FullName, change.Steps);
         string[] risks = [.. pendingChange.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
         return await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks);
     }
-
-    private async Task ChangeStorageAsync(StorageChange change, StorageUpdater updater)
-    {
-        VolumeReplacement plan = change.Plan;
-        PreparedRollout confirmedRollout = await change.Preparer.RefreshAsync(change.Rollout, StopToken);
-        if (
-            plan.BusyRefusal is null
-            && confirmedRollout.Change.CheckIncompleteUpdate(confirmedRollout.View) is { } newRefusal
-        )
-        {
-            throw newRefusal.ToException(change.Workload.FullName);
-        }
-
-        await updater.RunAsync(StepTimeout, StopToken);
-        await ReplaceVolumesAsync(change, plan.FirstReset);
-        if (plan.ChecksAgain)
-        {
-            (StorageSettings settings, StorageObservation currentStorage, _) = await updater.PlanAsync(StopToken);
-            (OperationRequest remainingResets, PlanRefusal? refusal) = plan.PlanRemainingReset(
-                settings,
-                currentStorage
-            );
-            await ReplaceVolumesAsync(change, remainingResets);
-            refusal?.Throw(change.Workload.FullName);
-        }
-    }
-
-    private async Task ReplaceVolumesAsync(StorageChange change, OperationRequest request)
-    {
-        if (request.NamedServers!.Count > 0)
-        {
-            // The StatefulSet can have been replaced.
-            ObservedWorkload currentWorkload = await change.Cluster.Observer.GetWorkloadAsync(
-                change.Workload.Namespace,
-                change.Workload.Name,
-                StopToken
-            );
-            PreparedRollout reset = await change.Preparer.PrepareAsync(currentWorkload, request, null, StopToken);
-            await new OperationProgress(this, change.Activity, reset.Plan)
-                .CreateRunner(change.Cluster, change.Preparer)
-                .RunAsync(reset, StepTimeout, StopToken);
-        }
-    }
-
-    /// <summary>Creates the StatefulSet that an interrupted run has deleted.</summary>
-    /// <returns>False if the user declined.</returns>
-    private async Task<bool> CreateMissingStatefulSetAsync(ClusterConnection cluster, string namespaceName, string name)
-    {
-        var copyWriter = new StatefulSetCopyWriter(cluster, namespaceName, name);
-        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
-            namespaceName,
-            name,
-            StopToken
-        );
-        if (workloads.Count > 0 || await copyWriter.Copy.FindAsync(StopToken) is null)
-        {
-            return true;
-        }
-
-        string target = $"{namespaceName}/{name}";
-        if (
-            !await ConfirmAsync(
-                $"{target}: create the StatefulSet that an interrupted command has deleted",
-                $"Create {target} again?"
-            )
-        )
-        {
-            return false;
-        }
-
-        await this.RunWithEventsAsync(cluster, namespaceName, name, () => copyWriter.CreateStatefulSetAsync(StopToken));
-        LogVerbose($"{target}: written: {StorageStep.CreateStatefulSet} {name}");
-        return true;
-    }
-
-    private sealed record StorageChange(
-        ClusterConnection Cluster,
-        ObservedWorkload Workload,
-        RolloutPreparer Preparer,
-        PreparedRollout Rollout,
-        VolumeReplacement Plan,
-        string Activity
-    );
 }
