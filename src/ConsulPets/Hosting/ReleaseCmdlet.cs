@@ -1,7 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Helm;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Releases;
 using ConsulPets.Formatting;
 using static System.FormattableString;
 

@@ -87,6 +87,13 @@ public sealed partial class RunbookScenario
                 .Select(static block => Variable().Replace(block.Groups[1].Value, "$$global:$1")),
         ];
 
+    /// <summary>Returns the block of a runbook that follows a comment with its name.</summary>
+    internal static string Block(string file, string name)
+    {
+        string text = File.ReadAllText(Repository.PathOf("docs", "runbooks", file));
+        return PowerShellBlock().Match(text.Split($"<!-- {name} -->")[1]).Groups[1].Value;
+    }
+
     [GeneratedRegex("```powershell\\n([\\s\\S]*?)```", RegexOptions.CultureInvariant)]
     private static partial Regex PowerShellBlock();
 

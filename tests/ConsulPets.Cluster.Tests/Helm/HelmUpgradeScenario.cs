@@ -2,7 +2,7 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The runbook for Helm: Helm writes, and the module rolls out.</summary>
+/// <summary>The runbook for users who run Helm themselves: Helm writes, and the module rolls out.</summary>
 public sealed class HelmUpgradeScenario
 {
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
@@ -91,8 +91,7 @@ public sealed class HelmUpgradeScenario
             ("chart", HelmRelease.Chart),
             ("image", ns.Cluster.OtherConsulImage)
         );
-        string[] blocks = RunbookScenario.Blocks("helm.md");
-        Assert.Equal(4, blocks.Length);
+        string ownStep = RunbookScenario.Block("helm.md", "own step");
 
         Assert.Contains(
             "'consul-server'",
@@ -116,7 +115,7 @@ public sealed class HelmUpgradeScenario
 
         using var writer = new SteadyWriter(ns, HelmRelease.Servers);
         using var pods = new PodWatch(ns, HelmRelease.Servers);
-        Follow(blocks[0]);
+        Follow(ownStep);
 
         Dictionary<string, string> uids = ns.Api.PodUids();
         Upgrade("server.extraSetting=raft_trailing_log");
@@ -146,15 +145,16 @@ public sealed class HelmUpgradeScenario
 
         Follow("Update-ConsulPetSet consul-server");
         shell.Set("image", ns.Cluster.ConsulImage);
-        Follow(blocks[0]);
+        Follow(ownStep);
         Follow("helm rollback consul; Update-ConsulPetSet consul-server");
         Assert.All(shell.Servers(HelmRelease.Set).Values, server =>
             Assert.Equal(ns.Cluster.OtherConsulImage, server.Text("Image"))
         );
-        Follow(blocks[1]);
+        shell.Ok("Update-ConsulPetSet consul-server -StorageSize 20Gi");
+        Upgrade("server.storage=20Gi");
+        Follow("Update-ConsulPetSet consul-server");
 
-        string[] resize = blocks[2].Split('\n', 2);
-        Assert.Contains(shell.Ok(resize[0]).Warnings, static warning =>
+        Assert.Contains(shell.Ok("Resize-ConsulPetSet consul-server 5").Warnings, static warning =>
             warning.Contains("server.replicas=5", StringComparison.Ordinal)
         );
         using Shell reader = ns.ReaderShell();
@@ -170,8 +170,9 @@ public sealed class HelmUpgradeScenario
             );
         }
 
-        Follow(resize[1]);
-        shell.Ok(blocks[3]);
+        Upgrade("server.replicas=5");
+        Follow("Update-ConsulPetSet consul-server");
+        shell.Ok(RunbookScenario.Block("helm.md", "end the pause"));
         Assert.DoesNotContain(
             "99",
             ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy").GetRawText(),

@@ -48,13 +48,14 @@ public static class KilledProcess
     /// <param name="ns">The namespace and the account.</param>
     /// <param name="command">The command, which can use $image and $other.</param>
     /// <param name="skipped">Kinds of writes or single writes after which the process continues.</param>
+    /// <param name="kubeConfig">Null for the account of the namespace.</param>
     /// <returns>Kind and name of the last written object, or null if the command ended without such a write.</returns>
-    public static string? Run(TestNamespace ns, string command, IEnumerable<string> skipped)
+    public static string? Run(TestNamespace ns, string command, IEnumerable<string> skipped, string? kubeConfig = null)
     {
         string script =
             $"$image = '{ns.Cluster.ConsulImage}'; $other = '{ns.Cluster.OtherConsulImage}'; "
             + $"Import-Module '{Repository.Manifest}'; "
-            + $"{command} -KubeConfig '{ns.KubeConfig}' -Confirm:$false -Verbose";
+            + $"{command} -KubeConfig '{kubeConfig ?? ns.KubeConfig}' -Confirm:$false -Verbose";
         using Process process = Process.Start(
             OwnSession.CreateStartInfo(
                 "ConsulPets.FreshProcess.dll",

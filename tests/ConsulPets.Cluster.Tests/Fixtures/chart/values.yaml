@@ -13,3 +13,14 @@ server:
   affinity: true
   # Secrets, as with "type: secret" and "load: true".
   extraVolumes: []
+  # Stands for server.extraConfig.
+  settings: {}
+  storageClass: null
+# Stands for the Job for ACLs, the hook after it, and the Deployment of the injector.
+components: false
+# A shell command for a hook that runs after each upgrade.
+hook: ""
+# The name of an API group, for a definition that stores the last of these versions.
+definition:
+  group: ""
+  versions: [v1alpha1]

@@ -42,6 +42,9 @@ data:
       "ports": { "http": -1, "https": 8501, "grpc": -1 }
     }
 {{- end }}
+{{- with .Values.server.settings }}
+  settings.json: {{ toJson . | quote }}
+{{- end }}
   central-config.json: |-
     {
       "enable_central_service_config": true
@@ -136,7 +139,7 @@ spec:
       annotations:
         "consul.hashicorp.com/connect-inject": "false"
         "consul.hashicorp.com/mesh-inject": "false"
-        "consul.hashicorp.com/config-checksum": "{{ print .Values.server.replicas .Values.server.logLevel (.Values.server.bootstrapExpect | default "") | sha256sum }}"
+        "consul.hashicorp.com/config-checksum": "{{ print .Values.server.replicas .Values.server.logLevel (.Values.server.bootstrapExpect | default "") (.Values.server.settings | default "") | sha256sum }}"
     spec:
 {{- if .Values.server.affinity }}
       affinity:
@@ -246,4 +249,7 @@ spec:
     - metadata: { name: data-{{ .Release.Namespace }} }
       spec:
         accessModes: [ReadWriteOnce]
+{{- with .Values.server.storageClass }}
+        storageClassName: {{ . }}
+{{- end }}
         resources: { requests: { storage: {{ .Values.server.storage }} } }
