@@ -61,7 +61,7 @@ internal sealed class TestRelease : IDisposable
                 ["*-Consul*:Namespace"] = ns.Name,
             }
         );
-        shell.Ok("Set-Alias helm (Get-Command $program).Path -Scope Global", ("program", program));
+        shell.Ok(CreateAlias(program));
         return shell;
     }
 
@@ -111,7 +111,7 @@ internal sealed class TestRelease : IDisposable
     public string? RunAndKill(string command, IEnumerable<string> skippedWrites) =>
         KilledProcess.Run(
             Namespace,
-            $"Set-Alias helm (Get-Command '{program}').Path; $chart = '{chart}'; {command} -Namespace {Namespace.Name}",
+            $"{CreateAlias(program)}; $chart = '{chart}'; {command} -Namespace {Namespace.Name}",
             skippedWrites,
             Namespace.Cluster.AdminKubeConfig
         );
@@ -121,4 +121,6 @@ internal sealed class TestRelease : IDisposable
         Shell.Dispose();
         Namespace.Dispose();
     }
+
+    private static string CreateAlias(string program) => $"${{alias:global:helm}} = (Get-Command '{program}').Path";
 }
