@@ -15,12 +15,31 @@ internal sealed class ComponentWaiter(ClusterConnection cluster, ReleasePlan pla
         PollInterval = static () => TimeSpan.FromMilliseconds(500),
     };
 
+    /// <inheritdoc cref="ReleaseChange.Unready"/>
+    public static IReadOnlyDictionary<string, int> FindUnready(ReleasePlan plan)
+    {
+        if (plan.Release.UnfinishedChange is { } earlierRun)
+        {
+            return earlierRun.Unready;
+        }
+
+        // Without servers, there is no record. What is broken after a failed revision can be its fault.
+        bool isAfterFailure = plan.Servers is null && !plan.History.Newest.IsDeployed;
+        IEnumerable<KeyValuePair<string, int>> unready =
+            from item in plan.Objects
+            where IsComponent(item, plan) && item.Live is not null && !isAfterFailure
+            let counts = PodCounts.Read(item.Live!.Value)
+            where counts.Ready < counts.Desired
+            select KeyValuePair.Create(GetKey(item), counts.Ready);
+        return unready.ToDictionary();
+    }
+
     /// <exception cref="ConsulPetsException">WaitTimedOut, HelmFailed.</exception>
     public async Task WaitAsync(ReleaseObstacles obstacles, CancellationToken cancellationToken)
     {
         foreach (PlannedObject item in plan.Objects.Where(static item => item is { Target: not null, Hook: null }))
         {
-            if (item.Kind is "Deployment" or "DaemonSet" or "StatefulSet" && !item.Is(plan.Servers?.Workload))
+            if (IsComponent(item, plan))
             {
                 await WaitForWorkloadAsync(item, cancellationToken);
             }
@@ -35,8 +54,8 @@ internal sealed class ComponentWaiter(ClusterConnection cluster, ReleasePlan pla
     }
 
     /// <summary>Returns what a workload still lacks. Null if it is as ready as it was.</summary>
-    /// <param name="before">Null if the workload is new.</param>
-    internal static string? FindProblem(JsonElement? before, JsonElement workload)
+    /// <param name="readyBefore">How many Pods were ready. Null if all were, or if the workload is new.</param>
+    internal static string? FindProblem(int? readyBefore, JsonElement workload)
     {
         if (workload.Count("status", "observedGeneration") < workload.Count("metadata", "generation"))
         {
@@ -44,9 +63,8 @@ internal sealed class ComponentWaiter(ClusterConnection cluster, ReleasePlan pla
         }
 
         PodCounts now = PodCounts.Read(workload);
-        PodCounts? earlier = before is { } json ? PodCounts.Read(json) : null;
-        bool wasReady = earlier is null || earlier.Ready >= earlier.Desired;
-        int requiredCount = wasReady ? now.Desired : Math.Min(earlier!.Ready, now.Desired);
+        bool wasReady = readyBefore is null;
+        int requiredCount = Math.Min(readyBefore ?? now.Desired, now.Desired);
         if (now.Ready < requiredCount)
         {
             return $"{now.Ready} of {now.Desired} Pods are ready";
@@ -60,8 +78,15 @@ internal sealed class ComponentWaiter(ClusterConnection cluster, ReleasePlan pla
         return wasReady && hasOldPods && !isPaused ? "its new Pods are not ready yet" : null;
     }
 
+    private static bool IsComponent(PlannedObject item, ReleasePlan plan) =>
+        item is { Kind: "Deployment" or "DaemonSet" or "StatefulSet", Target: not null, Hook: null }
+        && !item.Is(plan.Servers?.Workload);
+
+    private static string GetKey(PlannedObject item) => $"{item.Kind}/{item.Namespace}/{item.Name}";
+
     private async Task WaitForWorkloadAsync(PlannedObject item, CancellationToken cancellationToken)
     {
+        int? readyBefore = FindUnready(plan).TryGetValue(GetKey(item), out int count) ? count : null;
         int updatedCount = 0;
         int countAtStart;
         string? problem;
@@ -84,7 +109,7 @@ internal sealed class ComponentWaiter(ClusterConnection cluster, ReleasePlan pla
             }
 
             updatedCount = Math.Max(updatedCount, PodCounts.Read(workload).Updated);
-            return FindProblem(item.Live, workload) is { } reason ? $"{item} is not ready: {reason}" : null;
+            return FindProblem(readyBefore, workload) is { } reason ? $"{item} is not ready: {reason}" : null;
         }
     }
 

@@ -32,6 +32,13 @@ internal sealed class HelmRollback(ClusterConnection cluster, InstalledRelease r
 
     private async Task<long?> ChooseAsync(CancellationToken cancellationToken)
     {
+        // Without servers, no record shows whether this run repeats a rollback, or takes it back.
+        HelmRevision newest = await history.ReadAsync(history.Newest, cancellationToken);
+        if (release.Servers is null && ReleaseRules.IsRollback(newest.Description))
+        {
+            throw ReleaseRules.RefuseSecondRollback(history.Name).ToException(history.FullName);
+        }
+
         // A run can fail before Helm has created its revision. The newest one is then the one to return to.
         long failedNumber = release.UnfinishedChange?.Revision ?? history.Newest.Number;
         IEnumerable<ReleaseRevision> candidates = history.Revisions.Where(revision =>

@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Helm;
 using static System.FormattableString;
 
@@ -25,6 +26,7 @@ internal sealed class HelmRun(
         {
             RollbackTo = plan.Target.RollbackTo,
             TimeoutSeconds = (int)timeout.TotalSeconds,
+            Unready = ComponentWaiter.FindUnready(plan),
         };
 
     /// <summary>False only if it is certain that Helm has not created its revision.</summary>
@@ -36,7 +38,7 @@ internal sealed class HelmRun(
         try
         {
             await RunAsync(static _ => Task.CompletedTask, cancellationToken);
-            await WaitForComponentsAsync(cancellationToken);
+            await WaitOrMarkFailedAsync(cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -115,21 +117,21 @@ internal sealed class HelmRun(
         }
 
         string message = error.Message;
-        if (servers is not null && ConsulPets.Diagnostics.CauseErrors.IsSymptom(error))
+        if (servers is not null && CauseErrors.IsSymptom(error))
         {
-            Cause? cause = await cluster.ReadOptionalAsync(
-                async token =>
-                    await cluster.FindCause(
-                        await cluster.Observer.ObserveAgainAsync(servers, new(ToleratesRefusal: true), token),
-                        token
-                    ),
-                cancellationToken
-            );
+            Cause? cause = await cluster.ReadOptionalAsync(token => FindCauseAsync(servers, token), cancellationToken);
             message = $"{message} {cause?.Explanation}".TrimEnd();
         }
 
-        Advice advice = ReleaseRules.AdviseOnFailure(history.Name, target.RollbackTo is not null);
+        Advice advice = ReleaseRules.AdviseOnFailure(history.Name, target.RollbackTo);
         return new ConsulPetsException(error.ErrorId, message, advice, history.FullName, error) { HasCause = true };
+    }
+
+    private async Task<Cause?> FindCauseAsync(ObservedWorkload servers, CancellationToken cancellationToken)
+    {
+        var options = new ConsulReadOptions(ToleratesRefusal: true);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(servers, options, cancellationToken);
+        return await cluster.FindCause(set, cancellationToken);
     }
 
     private async Task<HelmResult> RunProcessAsync(
@@ -161,6 +163,29 @@ internal sealed class HelmRun(
         return await process.Completion.WaitAsync(cancellationToken);
     }
 
+    // As after 'helm --wait', the failed revision shows the next run and a rollback that this one has not worked.
+    private async Task WaitOrMarkFailedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await WaitForComponentsAsync(cancellationToken);
+        }
+        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
+        {
+            await cluster.RunOptionalAsync(MarkAsync, CancellationToken.None, GracePeriod);
+            throw;
+        }
+
+        async Task MarkAsync(CancellationToken token)
+        {
+            ReleaseHistory current = await history.ReadAgainAsync(token);
+            if (await current.FindOwnWriteAsync(Change, token) is not null)
+            {
+                await current.MarkFailedAsync("its Pods were not ready", token);
+            }
+        }
+    }
+
     // Helm leaves its revision pending if it is killed, and after some errors of a rollback.
     private async Task EndRevisionAsync(CancellationToken cancellationToken)
     {
@@ -168,7 +193,7 @@ internal sealed class HelmRun(
         HasCreatedRevision = current.Newest.Number >= Change.Revision;
         if (current.Newest.IsPending && await current.FindOwnWriteAsync(Change, cancellationToken) is not null)
         {
-            await current.MarkFailedAsync(cancellationToken);
+            await current.MarkFailedAsync(ReleaseHistory.StoppedReason, cancellationToken);
         }
     }
 }

@@ -76,8 +76,10 @@ internal sealed class HelmUpgrade(string chart, string? version, IReadOnlyList<s
         HelmRevision revision = HelmRevision.Parse(ParseOutput(history, result.Output), created: null);
 
         // A repository can get a newer version between the two runs of Helm.
-        return new ReleaseTarget(revision, current, GetArguments(history.Name, version ?? revision.Version))
+        return new ReleaseTarget(revision, current, GetArguments(history.Name, revision.Version))
         {
+            Failed =
+                history.Newest == history.Current ? null : await history.ReadAsync(history.Newest, cancellationToken),
             IsAppliedByServer = revision.IsAppliedByServer,
             ForcesConflicts = HelmOptions.Contains(options, "--force-conflicts"),
             Hooks = HelmOptions.Contains(options, "--no-hooks") ? [] : ReleaseTarget.SelectHooks(revision, "upgrade"),

@@ -16,6 +16,9 @@ internal sealed record PlannedObject(KubernetesResource Resource, string? Namesp
     /// <summary>The object in the new revision. Null if that has none.</summary>
     public JsonObject? Target { get; init; }
 
+    /// <summary>The object in <see cref="ReleaseTarget.Failed"/>. Null if there is none.</summary>
+    public JsonObject? Failed { get; init; }
+
     /// <summary>Null for an ordinary object.</summary>
     public HelmHook? Hook { get; init; }
 
@@ -33,10 +36,19 @@ internal sealed record PlannedObject(KubernetesResource Resource, string? Namesp
     public bool IsCreated => Target is not null && Live is null;
 
     public bool IsDeleted =>
-        Target is null && Live is { } live && live.Annotations().GetValueOrDefault("helm.sh/resource-policy") != "keep";
+        Target is null
+        && Original is not null
+        && Live is { } live
+        && live.Annotations().GetValueOrDefault("helm.sh/resource-policy") != "keep";
 
-    /// <summary>Whether it is from HashiCorp's chart, and not from a chart that includes it.</summary>
-    public bool IsFromChart => Target?["metadata"]?["labels"]?["chart"]?.ToString() == "consul-helm";
+    /// <summary>
+    /// Whether it is from HashiCorp's chart, and not from a chart that includes it. As a dependency, that chart can have
+    /// another name.
+    /// </summary>
+    public bool IsFromChart =>
+        Target?["metadata"]?["labels"] is JsonObject labels
+        && labels.ContainsKey("component")
+        && $"{labels["chart"]}".EndsWith("-helm", StringComparison.Ordinal);
 
     public bool ChangesTemplate => HasChanged("spec", "template");
 
@@ -44,6 +56,23 @@ internal sealed record PlannedObject(KubernetesResource Resource, string? Namesp
 
     public bool Is(ObservedWorkload? workload) =>
         workload is not null && (Kind, Namespace, Name) == ($"{workload.Kind}", workload.Namespace, workload.Name);
+
+    /// <summary>Returns whether Helm would leave an object, or a field of it, that only a failed revision has.</summary>
+    public bool KeepsLeftover(bool isAppliedByServer)
+    {
+        if (Failed is null || Live is not { } live || Kind == KubernetesResource.Jobs.Kind)
+        {
+            return false;
+        }
+
+        if (Target is null || isAppliedByServer)
+        {
+            return Target is null && Original is null;
+        }
+
+        JsonObject result = ThreeWayMerge.Apply(Original, Target, JsonObject.Create(live)!);
+        return !JsonNode.DeepEquals(result, ThreeWayMerge.Apply(Failed, Target, result));
+    }
 
     public override string ToString() => $"{Kind} '{Name}'";
 

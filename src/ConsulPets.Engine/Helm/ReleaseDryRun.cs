@@ -38,8 +38,10 @@ internal sealed partial class ReleaseDryRun(ClusterConnection cluster, Installed
         // Most documents are the same in both revisions, and the definitions among them are long.
         string[] originalDocuments = target.Base.Manifest.Split(HelmRevision.Separator);
         string[] targetDocuments = target.Revision.Manifest.Split(HelmRevision.Separator);
+        string[] failedDocuments = target.Failed?.Manifest.Split(HelmRevision.Separator) ?? [];
         Dictionary<string, JsonObject[]> parsedDocuments = originalDocuments
             .Union(targetDocuments)
+            .Union(failedDocuments)
             .ToDictionary(static document => document, HelmRevision.ParseDocument);
 
         var objects = new Dictionary<(string, string, string?, string), PlannedObject>();
@@ -51,6 +53,15 @@ internal sealed partial class ReleaseDryRun(ClusterConnection cluster, Installed
         foreach (JsonObject manifest in originalDocuments.SelectMany(document => parsedDocuments[document]))
         {
             await AddAsync(manifest, item => item with { Original = manifest });
+        }
+
+        foreach (JsonObject manifest in failedDocuments.SelectMany(document => parsedDocuments[document]))
+        {
+            // Helm can have failed because it could not create a definition.
+            if (await LocateAsync(manifest, cancellationToken) is not null)
+            {
+                await AddAsync(manifest, item => item with { Failed = manifest });
+            }
         }
 
         var hooks = new List<PlannedObject>();

@@ -21,6 +21,8 @@ internal sealed class ReleaseHistory(
     /// <summary>The label with <see cref="ReleaseChange.Run"/>. Helm copies it to each later revision.</summary>
     public const string RunLabel = "consulpets.io/run";
 
+    public const string StoppedReason = "Helm was stopped";
+
     private readonly Dictionary<long, HelmRevision> contents = [];
 
     public string Name => name;
@@ -103,8 +105,12 @@ internal sealed class ReleaseHistory(
     /// Marks the newest revision as failed, as Helm does if it can react to its end. Unlike a deleted revision, a failed
     /// one still shows a rollback which objects Helm can have created.
     /// </summary>
-    public Task MarkFailedAsync(CancellationToken cancellationToken) =>
-        WriteStatusAsync(Newest, "failed", $"Release \"{name}\" failed: Helm was stopped", cancellationToken);
+    public async Task MarkFailedAsync(string reason, CancellationToken cancellationToken)
+    {
+        HelmRevision content = await ReadAsync(Newest, cancellationToken);
+        string action = ReleaseRules.IsRollback(content.Description) ? "Rollback" : "Upgrade";
+        await WriteStatusAsync(Newest, "failed", $"{action} \"{name}\" failed: {reason}", cancellationToken);
+    }
 
     /// <summary>
     /// Adds a copy of a revision with another manifest, as Helm's plugin mapkubeapis does. That changes no other object.
@@ -141,7 +147,7 @@ internal sealed class ReleaseHistory(
     public ConsulPetsException CreateChangedError() =>
         new(
             ErrorId.PetSetChanged,
-            $"Another client has changed the Helm release '{name}' while the command ran.",
+            $"Another client has changed the Helm release '{name}' or its servers while the command ran.",
             "Run the command again, and check its plan.",
             FullName
         );

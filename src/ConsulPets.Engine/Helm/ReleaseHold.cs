@@ -60,7 +60,10 @@ internal sealed class ReleaseHold(ClusterConnection cluster, ObservedWorkload wo
     public async Task<bool> LetGoAsync(bool isComplete, bool hasOwnStrategy, CancellationToken cancellationToken)
     {
         PetSetObservation set = await WaitForControllerAsync(cancellationToken);
-        bool restores = Change.IsHeld && !hasOwnStrategy && set.Workload.IsOnDelete;
+
+        // An unfinished operation can have replaced the hold by a partition, and restores it later.
+        bool isHeld = set.Workload is { IsOnDelete: true } or { Operation.OriginalSettings.OnDelete: true };
+        bool restores = Change.IsHeld && isHeld && !hasOwnStrategy;
         if (restores && !ReleaseRules.IsRolledOut(set.Workload, set.Pods))
         {
             await RecordAsync(Change, cancellationToken);

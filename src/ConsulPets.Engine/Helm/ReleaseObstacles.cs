@@ -62,7 +62,7 @@ internal sealed class ReleaseObstacles(
     )
     {
         IEnumerable<PlannedObject> definitions = objects
-            .Where(static item => item.IsDeleted)
+            .Where(item => item.IsDeleted || IsEmptiedByHook(item))
             .Concat(replacements.Select(static replacement => replacement.Object))
             .Where(static item => item.Kind == PlannedObject.DefinitionKind);
         var risks = new List<string>();
@@ -74,7 +74,7 @@ internal sealed class ReleaseObstacles(
                 continue;
             }
 
-            if (!definition.IsDeleted)
+            if (definition.Target is not null)
             {
                 throw ReleaseRules.RefuseStoredVersion(definition.Name, names).ToException(history.FullName);
             }
@@ -84,7 +84,8 @@ internal sealed class ReleaseObstacles(
                 PlanRefusal refusal = ReleaseRules.RefuseDeletion(
                     definition.Name,
                     names,
-                    target.RollbackTo is not null
+                    target.RollbackTo is not null,
+                    canKeep: !IsEmptiedByHook(definition)
                 );
                 throw refusal.ToException(history.FullName);
             }
@@ -136,6 +137,15 @@ internal sealed class ReleaseObstacles(
 
     public static bool HasEnded(JsonElement job) =>
         job.Condition("Complete").Text("status") == "True" || job.Condition("Failed").Text("status") == "True";
+
+    // HashiCorp's chart has a hook that deletes the objects of a feature that is turned off. Its role names their kinds.
+    private bool IsEmptiedByHook(PlannedObject item) =>
+        item is { Kind: PlannedObject.DefinitionKind, Original: not null, Target: null, Live: { } live }
+        && target.Hooks.Any(hook =>
+            hook.Kind == "ClusterRole"
+            && hook.Manifest.Contains("delete", StringComparison.Ordinal)
+            && hook.Manifest.Contains(live.Text("spec", "names", "plural"), StringComparison.Ordinal)
+        );
 
     // The Jobs of HashiCorp's chart can be repeated. One that has ended would not run again.
     private string? FindReplacementReason(PlannedObject item)

@@ -25,12 +25,8 @@ internal sealed class ReleasePlanner(ClusterConnection cluster, InstalledRelease
     {
         await EnsureNoOrphansAsync(cancellationToken);
         PlannedObject[] objects = await new ReleaseDryRun(cluster, release, target).RunAsync(cancellationToken);
-        foreach (
-            JsonElement live in objects
-                .Where(static item => item.Original is not null)
-                .Select(static item => item.Live)
-                .OfType<JsonElement>()
-        )
+        IEnumerable<PlannedObject> ownObjects = objects.Where(static item => item.Original is not null);
+        foreach (JsonElement live in ownObjects.Select(static item => item.Live).OfType<JsonElement>())
         {
             ReleaseRules.CheckController(history.Name, GitOpsReader.FindInMetadata(live))?.Throw(history.FullName);
         }
@@ -41,6 +37,17 @@ internal sealed class ReleasePlanner(ClusterConnection cluster, InstalledRelease
         {
             throw ReleaseRules
                 .RefuseOtherServers(release.Servers!, target.RollbackTo is not null)
+                .ToException(history.FullName);
+        }
+
+        string[] leftovers =
+        [
+            .. objects.Where(item => item.KeepsLeftover(target.IsAppliedByServer)).Select(static item => $"{item}"),
+        ];
+        if (leftovers.Length > 0 && !Force)
+        {
+            throw ReleaseRules
+                .RefuseLeftovers(history.Name, history.Newest.Number, leftovers)
                 .ToException(history.FullName);
         }
 

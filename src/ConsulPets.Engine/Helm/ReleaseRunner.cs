@@ -49,12 +49,14 @@ internal sealed class ReleaseRunner(
     private async Task<bool> RunUnderLeaseAsync(CancellationToken cancellationToken)
     {
         await helm.EnsureUnchangedAsync(cancellationToken);
+        await EnsureServersUnchangedAsync(cancellationToken);
         if (plan.IsPartial)
         {
             await ChangeSizeAsync(cancellationToken);
             return true;
         }
 
+        bool wasStable = await cluster.ReadOptionalAsync(IsStableAsync, cancellationToken);
         UpgradeOrder order = await TryAsync(cancellationToken);
         if (order.Risk is { } risk && !await ConfirmRisk(risk))
         {
@@ -70,7 +72,12 @@ internal sealed class ReleaseRunner(
             await PrepareServersAsync(order, hold, cancellationToken);
             await RunHelmAsync(hold, cancellationToken);
             await helm.WaitForComponentsAsync(cancellationToken);
-            await WaitForServersAsync(cancellationToken);
+
+            // A server that was down before, and that the change does not concern, is no reason to fail.
+            if (wasStable || hasChangedServers)
+            {
+                await WaitForServersAsync(cancellationToken);
+            }
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
         {
@@ -95,6 +102,30 @@ internal sealed class ReleaseRunner(
     }
 
     private bool IsChanged => hasChangedServers || helm.HasCreatedRevision || plan.Release.UnfinishedChange is not null;
+
+    // Helm would take back what another command has done since the plan, and no hold prevents a smaller size.
+    private async Task EnsureServersUnchangedAsync(CancellationToken cancellationToken)
+    {
+        JsonElement current = await cluster.GetAsync(workload, cancellationToken);
+        if (Describe(current) != Describe(servers.Object.Live!.Value))
+        {
+            throw plan.History.CreateChangedError();
+        }
+
+        static (string, int, string, string?) Describe(JsonElement set) =>
+            (
+                set.Uid(),
+                set.Count("spec", "replicas"),
+                OperationAnnotation.ComputeHash(set.Template()),
+                set.Annotations().GetValueOrDefault(ReleaseChange.AnnotationName)
+            );
+    }
+
+    private async Task<bool> IsStableAsync(CancellationToken cancellationToken)
+    {
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+        return WaitRules.Evaluate(WaitCondition.Stable, set).IsMet;
+    }
 
     private async Task<UpgradeOrder> TryAsync(CancellationToken cancellationToken)
     {
@@ -126,7 +157,9 @@ internal sealed class ReleaseRunner(
         {
             IsHeld = workload is { ReleaseChange.IsHeld: true },
             Strategy = workload.ReleaseChange?.Strategy,
-            ChangesVolumes = servers.Volumes is not null,
+            ChangesVolumes = servers.VolumeUpdater is not null,
+            Replicas = servers.Object.Result!.Value.Count("spec", "replicas"),
+            Image = servers.Image,
         };
         var hold = new ReleaseHold(cluster, workload, change);
         hold.Unmark(revision => plan.History.Revisions.All(existing => existing.Number != revision));
@@ -177,14 +210,12 @@ internal sealed class ReleaseRunner(
             await RunAsync(resize, cancellationToken);
         }
 
-        if (servers.Volumes is { } volumes)
+        if (servers.VolumeUpdater is { } updater)
         {
-            // The resize has changed which volumes exist.
-            if (servers.Resize is not null)
-            {
-                volumes = await VolumeChange.PrepareAsync(volumes.Updater, preparer, workload, null, cancellationToken);
-            }
-
+            // A resize changes which volumes exist.
+            VolumeChange volumes = servers.Resize is null
+                ? servers.Volumes!
+                : await VolumeChange.PrepareAsync(updater, preparer, workload, null, cancellationToken);
             hasChangedServers = true;
             await volumes.RunAsync(cluster, preparer, CreateRunner, timeout, cancellationToken);
             await ReadAgainAsync(cancellationToken);
@@ -264,13 +295,17 @@ internal sealed class ReleaseRunner(
         }
 
         OperationRequest request = servers.Request with { RunId = Guid.NewGuid().ToString("n") };
-        PreparedRollout rollout = await preparer.PrepareUpdateAsync(workload, request, change, cancellationToken);
-        if (!ImageReference.AreSame(rollout.Template!.Image, servers.Image))
+        PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
+            workload,
+            change,
+            cancellationToken
+        );
+        if (!ImageReference.AreSame(template.Image, servers.Image))
         {
             throw plan.History.CreateChangedError();
         }
 
-        await RunAsync(rollout, cancellationToken);
+        await RunAsync(await preparer.PrepareAsync(workload, request, template, cancellationToken), cancellationToken);
     }
 
     private async Task RunAsync(PreparedRollout rollout, CancellationToken cancellationToken)

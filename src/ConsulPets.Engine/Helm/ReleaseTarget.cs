@@ -13,6 +13,9 @@ internal sealed record ReleaseTarget(HelmRevision Revision, HelmRevision Base, I
     /// <summary>The revision to which a rollback returns. Null for an upgrade.</summary>
     public long? RollbackTo { get; init; }
 
+    /// <summary>A failed revision after <see cref="Base"/>, which an upgrade ignores. Null if there is none.</summary>
+    public HelmRevision? Failed { get; init; }
+
     /// <summary>Whether Helm uses server-side apply instead of a three-way merge.</summary>
     public bool IsAppliedByServer { get; init; }
 

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Engine.Storage;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Helm;
@@ -21,6 +23,10 @@ internal sealed record ServerPlan(
 
     public PreparedRollout? Resize { get; init; }
 
+    /// <summary>Null if the volumes keep their size.</summary>
+    public StorageUpdater? VolumeUpdater { get; init; }
+
+    /// <summary>Null also if the volumes are replaced, and only the resize makes that possible.</summary>
     public VolumeChange? Volumes { get; init; }
 
     /// <summary>Whether the command must hold the servers, because the new manifest does not.</summary>
@@ -83,7 +89,7 @@ internal sealed record ServerPlan(
     {
         get
         {
-            List<string?> notes = [DescribeResize(), Volumes is null ? null : DescribeVolumes(Volumes)];
+            List<string?> notes = [DescribeResize(), DescribeVolumes()];
             if (Rehearsal is null)
             {
                 return [.. notes.OfType<string>(), "No server restarts for Helm's change."];
@@ -110,7 +116,9 @@ internal sealed record ServerPlan(
         {
             IEnumerable<string> warnings = Rehearsal?.Effect.GetWarnings(Rehearsal.View) ?? [];
             PreparedRollout?[] rollouts = [Resize, Volumes?.Rollout, Rehearsal];
-            return warnings.Union(rollouts.SelectMany(static rollout => rollout?.Findings.Risks ?? []));
+            return warnings
+                .Union(DescribeMissingMounts())
+                .Union(rollouts.SelectMany(static rollout => rollout?.Findings.Risks ?? []));
         }
     }
 
@@ -123,6 +131,23 @@ internal sealed record ServerPlan(
             ? null
             : $"The number of servers changes from {Workload.Replicas} to {Resize.Operation.Replicas}.";
 
-    private string DescribeVolumes(VolumeChange volumes) =>
-        $"The volumes grow to {ServerVolumes.Describe(Object.Target!)}. {volumes.Replacement}".TrimEnd();
+    private string? DescribeVolumes()
+    {
+        string? replacement = Volumes is null
+            ? "After the resize, each server restarts with an empty volume, one at a time."
+            : Volumes.Replacement;
+        return VolumeUpdater is null
+            ? null
+            : $"The volumes grow to {ServerVolumes.Describe(Object.Target!)}. {replacement}".TrimEnd();
+    }
+
+    // 'consul validate' does not open the files that settings name, so no trial shows this.
+    private IEnumerable<string> DescribeMissingMounts() =>
+        from path in GetMountPaths(Object.Result!.Value).Except(GetMountPaths(Object.Live!.Value))
+        where Files.Settings.Values.Values.Any(setting => setting.StartsWith(path, StringComparison.Ordinal))
+        select $"The new settings need files in {path}, which only new Pods have. "
+            + "A server that crashes before its turn cannot start again until the command reaches it.";
+
+    private static IEnumerable<string> GetMountPaths(JsonElement workload) =>
+        ConsulContainer.Find(workload.PodSpec()).Items("volumeMounts").Select(static mount => mount.Text("mountPath"));
 }

@@ -53,10 +53,10 @@ internal sealed class ServerPlanner(
         var files = new ServerFiles(workload, result, objects);
         var plan = new ServerPlan(workload, servers, files, request)
         {
-            Resize = await PrepareResizeAsync(desired.Replicas, cancellationToken),
-            Volumes = await PrepareVolumesAsync(live, manifest, cancellationToken),
+            Resize = await PrepareResizeAsync(desired.Replicas, isRolledOut, cancellationToken),
             NeedsHold = !hasOwnStrategy,
         };
+        plan = await AddVolumesAsync(plan, ServerVolumes.FindLargerSize(live, manifest), cancellationToken);
 
         // Such an operation would make the checks of the rollout refuse.
         bool continuesSize = workload.Operation is { Kind: OperationKind.Resize or OperationKind.Reset };
@@ -94,15 +94,15 @@ internal sealed class ServerPlanner(
     // Values that stay the same must not take back what a command for pet sets has changed.
     private void CheckDrift(PlannedObject servers, ObservedWorkload desired)
     {
-        bool continues = release.UnfinishedChange is not null || !release.History.Newest.IsDeployed;
-        if (continues || target.RollbackTo is not null || servers.Original is null)
+        bool isAfterPlainFailure = release.UnfinishedChange is null && !release.History.Newest.IsDeployed;
+        if (isAfterPlainFailure || target.RollbackTo is not null || servers.Original is null)
         {
             return;
         }
 
         ObservedWorkload before = Parse(servers.Original);
         ObservedWorkload after = Parse(servers.Target!);
-        ReleaseRules.CheckDrift(workload, before, after, desired)?.Throw(workload.FullName);
+        ReleaseRules.CheckDrift(workload, before, after, desired, release.UnfinishedChange)?.Throw(workload.FullName);
 
         ObservedWorkload Parse(JsonObject manifest) =>
             WorkloadReader.ParseWorkload(JsonSerializer.SerializeToElement(manifest), workload.Kind);
@@ -125,7 +125,11 @@ internal sealed class ServerPlanner(
         SplitRules.Check(workload, setups, rollout.Change.NextTemplate, files.Settings)?.Throw(workload.FullName);
     }
 
-    private async Task<PreparedRollout?> PrepareResizeAsync(int replicas, CancellationToken cancellationToken)
+    private async Task<PreparedRollout?> PrepareResizeAsync(
+        int replicas,
+        bool isRolledOut,
+        CancellationToken cancellationToken
+    )
     {
         bool isResizing = workload.Operation is { Kind: OperationKind.Resize };
         if (workload.Kind != PetSetKind.StatefulSet || (replicas == workload.Replicas && !isResizing))
@@ -134,27 +138,46 @@ internal sealed class ServerPlanner(
         }
 
         ReleaseRules.CheckSize(workload, replicas)?.Throw(workload.FullName);
-        var request = new OperationRequest { Kind = OperationKind.Resize, Replicas = replicas };
-        return await new RolloutPreparer(cluster, Force).PrepareAsync(workload, request, null, cancellationToken);
-    }
 
-    private async Task<VolumeChange?> PrepareVolumesAsync(
-        JsonElement live,
-        JsonObject manifest,
-        CancellationToken cancellationToken
-    )
-    {
-        // An interrupted run can have given the StatefulSet the size, and not yet all of its volumes.
-        string? size = ServerVolumes.FindLargerSize(live, manifest);
-        if (size is null && release.UnfinishedChange is not { ChangesVolumes: true })
+        // Before the first election, there is no Raft configuration to change.
+        var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, options, cancellationToken);
+        if (DataEvidence.IsEmpty(set, emptyAt: null))
         {
             return null;
         }
 
+        if (!isRolledOut && !isResizing)
+        {
+            throw ReleaseRules.RefuseSizeDuringRollout(workload, replicas).ToException(workload.FullName);
+        }
+
+        var request = new OperationRequest { Kind = OperationKind.Resize, Replicas = replicas };
+        return await new RolloutPreparer(cluster, Force).PrepareAsync(workload, request, null, cancellationToken);
+    }
+
+    private async Task<ServerPlan> AddVolumesAsync(ServerPlan plan, string? size, CancellationToken cancellationToken)
+    {
+        // An interrupted run can have given the StatefulSet the size, and not yet all of its volumes.
+        bool isResizing = workload.Operation is { Kind: OperationKind.Resize };
+        if (isResizing || (size is null && release.UnfinishedChange is not { ChangesVolumes: true }))
+        {
+            return plan;
+        }
+
         var updater = new StorageUpdater(cluster, workload, size, null);
-        var preparer = new RolloutPreparer(cluster, Force);
-        VolumeChange change = await VolumeChange.PrepareAsync(updater, preparer, workload, null, cancellationToken);
-        return change.Plan.IsDone ? null : change;
+        try
+        {
+            var preparer = new RolloutPreparer(cluster, Force);
+            VolumeChange change = await VolumeChange.PrepareAsync(updater, preparer, workload, null, cancellationToken);
+            return change.Plan.IsDone ? plan : plan with { VolumeUpdater = updater, Volumes = change };
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.QuorumWouldBeLost && plan.Resize is { Operation.Replicas: >= 3 })
+        {
+            // The servers that the resize adds keep the data while a volume is replaced.
+            return plan with { VolumeUpdater = updater };
+        }
     }
 
     // What a Job creates is unknown. A missing Secret is expected from one, unless the user's values name it.

@@ -73,22 +73,27 @@ internal static partial class ReleaseRules
     /// <param name="before">The servers in the present manifest.</param>
     /// <param name="after">The servers in the new manifest.</param>
     /// <param name="desired">The servers as Kubernetes would store them.</param>
+    /// <param name="earlierRun">An unfinished change of the release, whose image and size are no difference.</param>
     public static PlanRefusal? CheckDrift(
         ObservedWorkload live,
         ObservedWorkload before,
         ObservedWorkload after,
-        ObservedWorkload desired
+        ObservedWorkload desired,
+        ReleaseChange? earlierRun
     )
     {
+        bool isOwnSize = earlierRun is not null && (earlierRun.Replicas == live.Replicas || live.HasOperation);
+        bool isOwnImage = ImageReference.AreSame(earlierRun?.Image, live.Image);
+
         // A suspended set has its own refusal.
         bool hasOtherSize =
             live is { Kind: PetSetKind.StatefulSet, Replicas: > 0 } && live.Replicas != desired.Replicas;
-        if (hasOtherSize && before.Replicas == after.Replicas)
+        if (hasOtherSize && !isOwnSize && before.Replicas == after.Replicas)
         {
             return Refuse("server.replicas", Invariant($"{live.Replicas}"), Invariant($"{desired.Replicas}"));
         }
 
-        bool hasOtherImage = !ImageReference.AreSame(live.Image, desired.Image);
+        bool hasOtherImage = !isOwnImage && !ImageReference.AreSame(live.Image, desired.Image);
         return hasOtherImage && before.Image == after.Image ? Refuse("global.image", live.Image, desired.Image) : null;
 
         PlanRefusal Refuse(string name, string liveValue, string desiredValue) =>
@@ -109,6 +114,39 @@ internal static partial class ReleaseRules
     public static bool IsCompleted(string status, string description) =>
         status is "deployed" or "superseded" && !FailurePattern().IsMatch(description);
 
+    public static bool IsRollback(string description) => description.StartsWith("Rollback ", StringComparison.Ordinal);
+
+    public static PlanRefusal RefuseSecondRollback(string release) =>
+        new(
+            ErrorId.RevisionNotFound,
+            $"The newest revision of the Helm release '{release}' is a rollback, "
+                + "so the revision before it can be the one that did not work.",
+            AdviseRevision(release)
+        );
+
+    /// <summary>Refuses an upgrade after which the release would keep what a failed revision has added.</summary>
+    public static PlanRefusal RefuseLeftovers(string release, long failedRevision, IReadOnlyList<string> objects) =>
+        new(
+            ErrorId.ReleaseDiffers,
+            Invariant($"The failed revision {failedRevision} has added objects or fields that this upgrade lacks, ")
+                + $"and Helm would not remove them: {Phrases.List(objects)}.",
+            Advice.Run(
+                "To keep them, use -Force. To remove them, roll back first, and then retry. To roll back",
+                $"Undo-ConsulRelease {release}"
+            )
+        );
+
+    /// <summary>Refuses another size while a rollout is not complete, because a resize needs healthy servers.</summary>
+    public static PlanRefusal RefuseSizeDuringRollout(ObservedWorkload servers, int replicas) =>
+        new(
+            ErrorId.PetSetIsUpdating,
+            Invariant(
+                $"The number of servers of '{servers.Name}' cannot change from {servers.Replicas} to {replicas}, "
+            ) + "because an earlier change has not reached all servers.",
+            "First run Update-ConsulRelease with the chart and the values that you want, but with 'server.replicas' "
+                + Invariant($"set to {servers.Replicas}. Then run this command again.")
+        );
+
     /// <param name="number">Null if the user has not specified one.</param>
     public static PlanRefusal RefuseRevision(string release, long? number) =>
         new(
@@ -116,7 +154,7 @@ internal static partial class ReleaseRules
             number is null
                 ? $"The Helm release '{release}' has no earlier revision that worked."
                 : Invariant($"The Helm release '{release}' has no revision {number}."),
-            Advice.Run("Specify a revision with -ToRevision. To list the revisions", $"helm history {release}")
+            AdviseRevision(release)
         );
 
     public static PlanRefusal RefuseKind(string apiVersion, string kind, string name) =>
@@ -148,17 +186,30 @@ internal static partial class ReleaseRules
                     + "To give up these servers, use -AllowDataLoss."
         );
 
-    public static PlanRefusal RefuseDeletion(string definition, IReadOnlyList<string> objects, bool isRollback) =>
-        new(
+    /// <param name="canKeep">False if a hook deletes the objects, whether or not Helm keeps the definition.</param>
+    public static PlanRefusal RefuseDeletion(
+        string definition,
+        IReadOnlyList<string> objects,
+        bool isRollback,
+        bool canKeep
+    )
+    {
+        Advice advice = isRollback
+            ? "If you do not need these objects, delete them, then retry. "
+            : "To delete these objects, use -AllowDataLoss. ";
+        advice += canKeep
+            ? Advice.Run(
+                "To keep the definition and its objects, and retry afterward",
+                $"kubectl annotate crd {definition} helm.sh/resource-policy=keep"
+            )
+            : "To keep them, keep the values that enable their definition.";
+        return new PlanRefusal(
             ErrorId.DataWouldBeLost,
-            $"Helm would delete the definition '{definition}', and Kubernetes then deletes its objects: "
+            $"The release would no longer have the definition '{definition}', and its objects would be deleted: "
                 + $"{Phrases.List(objects)}.",
-            (isRollback ? string.Empty : "To delete these objects, use -AllowDataLoss. ")
-                + Advice.Run(
-                    "To keep the definition and its objects, and retry afterward",
-                    $"kubectl annotate crd {definition} helm.sh/resource-policy=keep"
-                )
+            advice
         );
+    }
 
     public static PlanRefusal RefuseStoredVersion(string definition, IReadOnlyList<string> objects) =>
         new(
@@ -199,9 +250,13 @@ internal static partial class ReleaseRules
         + "present volumes in 'server.storage' and 'server.storageClass'. To replace the volumes instead, first run "
         + "Update-ConsulPetSet with -StorageSize or -StorageClass.";
 
-    public static Advice AdviseOnFailure(string release, bool isRollback) =>
-        isRollback
-            ? Advice.Run("If you run the command again, it continues. To find the cause", $"Get-ConsulDiagnostic")
+    /// <param name="rollbackTo">Null for an upgrade.</param>
+    public static Advice AdviseOnFailure(string release, long? rollbackTo) =>
+        rollbackTo is { } revision
+            ? Advice.Run(
+                "Get-ConsulDiagnostic can show the cause. To continue",
+                $"Undo-ConsulRelease {release} -ToRevision {(int)revision}"
+            )
             : Advice.Run(
                 "To continue, fix the problem or the values, and run the command again. To go back",
                 $"Undo-ConsulRelease {release}"
@@ -214,6 +269,9 @@ internal static partial class ReleaseRules
                 + "reach the servers. To complete the change, run its command again. To go back",
             $"Undo-ConsulRelease {servers.Release}"
         );
+
+    private static Advice AdviseRevision(string release) =>
+        Advice.Run("Specify a revision with -ToRevision. To list the revisions", $"helm history {release}");
 
     [GeneratedRegex("""^(Upgrade|Rollback|Release) "[^"]+" failed""", RegexOptions.CultureInvariant)]
     private static partial Regex FailurePattern();

@@ -13,6 +13,18 @@ internal sealed record ReleaseChange(string Run, long Revision)
     /// <summary>The revision to which a rollback returns. Null for an upgrade.</summary>
     public long? RollbackTo { get; init; }
 
+    /// <summary>The number of servers that the run can have set before Helm.</summary>
+    public int Replicas { get; init; }
+
+    /// <summary>The image that the run can have set before Helm.</summary>
+    public string? Image { get; init; }
+
+    /// <summary>
+    /// The other workloads that were not ready before the first attempt, with their numbers of ready Pods. A later
+    /// attempt must not excuse what an earlier one has broken.
+    /// </summary>
+    public IReadOnlyDictionary<string, int> Unready { get; init; } = new Dictionary<string, int>();
+
     /// <summary>Whether the volumes get a new size, and some of them can still lack it.</summary>
     public bool ChangesVolumes { get; init; }
 

@@ -120,7 +120,7 @@ public abstract class ReleaseCmdlet : ClusterCmdlet
                 return null;
             }
 
-            await history.MarkFailedAsync(StopToken);
+            await history.MarkFailedAsync(ReleaseHistory.StoppedReason, StopToken);
         }
 
         return history == release.History && !history.Newest.IsPending

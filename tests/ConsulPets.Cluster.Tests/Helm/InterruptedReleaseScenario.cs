@@ -124,16 +124,69 @@ public sealed class InterruptedReleaseScenario(ITestOutputHelper output)
         );
 
         ShellResult result = release.Shell.Run(
-            $"{Update} -Set @{{ 'server.logLevel' = 'debug'; components = $false; hook = 'false' }}"
+            $"{Update} -Set @{{ 'server.logLevel' = 'debug'; 'server.settings.node_meta.rack' = 'a'; components = $false; hook = 'false' }}"
         );
 
         Assert.Equal("HelmFailed", result.ErrorId);
+
+        // Helm compares with revision 1, so it would not remove the file that only the failed revision has.
+        Assert.Contains(
+            "consul-server-config",
+            release.AssertRefused("ReleaseDiffers", Update),
+            StringComparison.Ordinal
+        );
         Assert.Equal("RollingUpdate", release.Strategy);
 
         release.Shell.Ok("Undo-ConsulRelease");
 
         release.AssertComplete(release.Namespace.Cluster.ConsulImage);
         Assert.Equal("info", ReleaseUpgradeScenario.ReadLogLevel(release));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Second_attempt_does_not_excuse_a_component_that_the_first_one_has_broken(ClusterKind cluster)
+    {
+        const string Command = $"{Update} -Set @{{ components = 'exit 1' }} -TimeoutSeconds 15";
+        using var release = new TestRelease(cluster, "component");
+        release.Install("server.replicas=1");
+
+        Assert.Equal("WaitTimedOut", release.Shell.Run(Command).ErrorId);
+        Assert.Equal("WaitTimedOut", release.Shell.Run(Command).ErrorId);
+
+        release.Shell.Ok("Undo-ConsulRelease");
+        Assert.Empty(release.Api.Names("deployments"));
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Plan_is_refused_if_the_servers_were_resized_during_the_prompt(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "prompt");
+        release.Install("server.replicas=1");
+        using Shell colleague = release.Namespace.OperatorShell();
+        release.Shell.Host.OnQuestion = () => colleague.Ok("Resize-ConsulPetSet consul-server 3 @kube");
+
+        Assert.Equal("PetSetChanged", release.Shell.Run($"{Update} -Confirm").ErrorId);
+
+        Assert.Equal(3, release.Servers.Length);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void First_installation_with_too_many_servers_is_corrected(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "first");
+        string image = release.Namespace.Cluster.ConsulImage;
+        release.Helm.Run(
+            $"install consul {HelmRelease.Chart} --set global.image={image},global.imageK8S={image},server.replicas=5"
+        );
+        Wait.Until(
+            () => release.Api.List("pods").Count(static pod => $"{pod.At("status.phase")}" == "Running") == 3,
+            "the servers do not start"
+        );
+
+        release.Shell.Ok($"{Update} -Set @{{ 'server.replicas' = 3 }}");
+
+        release.AssertComplete(image);
+        Assert.Equal(3, release.Shell.Ok("Get-ConsulRaftPeer").Output.Count);
     }
 
     private List<string> RunToEnd(TestRelease release, string command)

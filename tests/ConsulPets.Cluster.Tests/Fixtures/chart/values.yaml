@@ -16,7 +16,7 @@ server:
   # Stands for server.extraConfig.
   settings: {}
   storageClass: null
-# Stands for the Job for ACLs, the hook after it, and the Deployment of the injector.
+# Stands for the Job for ACLs, and for a Deployment. A text is the shell command of that Deployment.
 components: false
 # A shell command for a hook that runs after each upgrade.
 hook: ""

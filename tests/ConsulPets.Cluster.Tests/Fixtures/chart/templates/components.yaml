@@ -5,7 +5,7 @@
       restartPolicy: {{ .restartPolicy }}
       terminationGracePeriodSeconds: 0
       containers:
-        - { name: main, image: "{{ .image }}", command: [/bin/sh, -ec, {{ quote .command }}] }
+        - { name: main, image: "{{ .image }}", command: [/bin/sh, -ec, {{ quote .command }}], readinessProbe: { exec: { command: ["true"] }, periodSeconds: 1 } }
 {{- end }}
 {{- if .Values.components }}
 apiVersion: apps/v1
@@ -17,7 +17,7 @@ spec:
   selector:
     matchLabels: { app: consul, release: consul, component: webhook-cert-manager }
   template:
-{{- include "component.pod" (dict "component" "webhook-cert-manager" "restartPolicy" "Always" "image" .Values.global.imageK8S "command" "sleep 3600") }}
+{{- include "component.pod" (dict "component" "webhook-cert-manager" "restartPolicy" "Always" "image" .Values.global.imageK8S "command" (kindIs "string" .Values.components | ternary .Values.components "sleep 3600")) }}
 {{- if eq (int .Values.server.updatePartition) 0 }}
 ---
 apiVersion: batch/v1
