@@ -1,5 +1,6 @@
 using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
+using ConsulPets.Operations;
 using ConsulPets.Quorum;
 using ConsulPets.Reports;
 
@@ -267,6 +268,32 @@ public sealed class ColdStartTests
         };
 
         Assert.Equal(responds ? CauseKind.JoinFails : CauseKind.NotKnown, set.CauseOf(new() { Start = Sound })?.Kind);
+    }
+
+    [Fact]
+    public void Rollout_is_suggested_if_only_the_old_image_refuses_the_settings()
+    {
+        var refusal = new ImageCheck("1.21.4") { ValidationError = "failed to parse a.json" };
+
+        ConsulPetSetCheck check = Check(WithEarlierStart(refusal));
+
+        Assert.Equal((CheckResult.Warning, "Update-ConsulPetSet consul"), (check.Result, check.Fix));
+        Assert.Equal(["consul-0"], check.Target);
+    }
+
+    [Fact]
+    public void Old_image_that_was_not_tried_does_not_pass()
+    {
+        ConsulPetSetCheck check = Check(WithEarlierStart(new(null, "no node has room", IsConclusive: false)));
+
+        Assert.Equal(CheckResult.Skipped, check.Result);
+        Assert.Matches("consul:1.21.4 of consul-0.*no node has room", check.Detail);
+    }
+
+    private static ObservedStart WithEarlierStart(ImageCheck check)
+    {
+        var start = new EarlierStart("old", "consul:1.21.4", ["consul-0"]) { Consul = check };
+        return Sound with { Trial = Sound.Trial! with { EarlierStarts = [start] } };
     }
 
     private static ConsulPetSetCheck Check(ObservedStart start, CheckInput? input = null) =>

@@ -93,7 +93,8 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
                 .OfType<string>(),
         ];
         Task<string[]?> lookups = LookUpAsync(joinHosts, cancellationToken);
-        await Task.WhenAll(consulCheck, pullChecks, lookups);
+        Task<EarlierStart[]?> earlierStarts = TryEarlierStartsAsync(imageChecker, cancellationToken);
+        await Task.WhenAll(consulCheck, pullChecks, lookups, earlierStarts);
         if (await consulCheck is { Version: null, IsConclusive: false } skippedCheck)
         {
             cluster.OnVerbose?.Invoke($"{workload.FullName}: cannot try a new Pod: {skippedCheck.Problem}");
@@ -108,6 +109,7 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         return new StartDryRun
         {
             Consul = await consulCheck,
+            EarlierStarts = await earlierStarts,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
             MissingImages = [.. otherImages.Where((_, index) => pullProblems[index] is not null)],
             UnresolvedNames = failures?.Where(static line => !IsNameServer(line)).ToArray(),
@@ -115,6 +117,54 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         };
 
         static bool IsNameServer(string line) => line.StartsWith(NameServerPrefix, StringComparison.Ordinal);
+    }
+
+    private async Task<EarlierStart[]?> TryEarlierStartsAsync(
+        ImageChecker imageChecker,
+        CancellationToken cancellationToken
+    )
+    {
+        bool hasHeldServers = EarlierStart.ListHeldServers(workload).Count > 0;
+        if (!hasHeldServers && EarlierStart.Find(set, completedImage: null).Count == 0)
+        {
+            return [];
+        }
+
+        IReadOnlyList<JsonElement>? revisions = await cluster.ReadOptionalAsync(
+            timeoutToken => new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(workload, timeoutToken),
+            cancellationToken
+        );
+        if (revisions is null)
+        {
+            return null;
+        }
+
+        JsonElement completedSpec = FindTemplate(workload.CompletedRevision).GetProperty("spec");
+        string completedImage = ConsulContainer.Find(completedSpec).Text("image");
+        return await Task.WhenAll(EarlierStart.Find(set, completedImage).Select(TryAsync));
+
+        async Task<EarlierStart> TryAsync(EarlierStart start, int index)
+        {
+            // That node has the image, even if the registry no longer has it.
+            string? node = set.Pods.FirstOrDefault(pod => pod.Ready && pod.Image == start.Image)?.Node;
+            string name = $"{podName}-old-{index}";
+            JsonObject pod = ImageCheckPod.Build(workload, name, FindTemplate(start.Revision), start.Image, node, null);
+            return start with { Consul = await imageChecker.RunAsync(pod, cancellationToken) };
+        }
+
+        // Without the revision, the newest template is the best guess at the files that a server mounts.
+        JsonElement FindTemplate(string? podRevision)
+        {
+            foreach (JsonElement revision in revisions)
+            {
+                if (TemplatePreparer.ParseRevision(revision).PodRevision == podRevision)
+                {
+                    return revision.GetProperty("data").Template();
+                }
+            }
+
+            return template;
+        }
     }
 
     // Returns the lines of the script. Null if it did not run to its end.

@@ -2,7 +2,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Answers whether a set would come back, with its data, if all its Pods were deleted now.</summary>
+/// <summary>
+/// Answers whether a set would come back, with its data, if all its Pods were deleted or its containers restarted now.
+/// </summary>
 internal static class ColdStartCheck
 {
     public const string Name = "ColdStart";
@@ -12,8 +14,12 @@ internal static class ColdStartCheck
         StartProblem[] problems = [.. FindProblems(subject, start).OfType<StartProblem>()];
         if (problems.Length > 0)
         {
-            string details = string.Join(' ', problems.Select(static problem => $"{problem.Detail} {problem.Remedy}"));
-            return CheckVerdict.Warning($"The set might not start again if all its Pods are deleted. {details}", null);
+            return ReportProblems(problems, start.Trial!);
+        }
+
+        if (FindRefusingStart(start.Trial!) is { } earlierStart)
+        {
+            return ReportEarlierStart(earlierStart, start.Trial!);
         }
 
         if (DescribeUncheckedPart(subject, start) is { } reason)
@@ -28,6 +34,44 @@ internal static class ColdStartCheck
             .NameUnread("the volume claims", subject.Observation.ClaimsRefusal is not null)
             .NameUnread("the content", start.UnreadFiles);
     }
+
+    private static CheckVerdict ReportProblems(StartProblem[] problems, StartDryRun dryRun)
+    {
+        string details = string.Join(' ', problems.Select(static problem => $"{problem.Detail} {problem.Remedy}"));
+        string detail = $"The set might not start again if all its Pods are deleted. {details}";
+
+        // If the newest image refuses the settings too, one of the problems already says so.
+        if (dryRun.Consul?.ValidationError is null && FindRefusingStart(dryRun) is { } earlierStart)
+        {
+            detail = $"{DescribeRefusal(earlierStart)} {detail}";
+        }
+
+        return CheckVerdict.Warning(detail, null);
+    }
+
+    private static CheckVerdict ReportEarlierStart(EarlierStart earlierStart, StartDryRun dryRun)
+    {
+        string refusal = DescribeRefusal(earlierStart);
+        if (dryRun.Consul is not { Version: not null, ValidationError: null })
+        {
+            return CheckVerdict.Warning($"{refusal} Correct the setting.", null, [.. earlierStart.Servers]);
+        }
+
+        return CheckVerdict.Warning(
+            $"{refusal} The newest revision works, so complete its rollout before a server restarts.",
+            new Suggestion.Update(),
+            [.. earlierStart.Servers]
+        );
+    }
+
+    private static EarlierStart? FindRefusingStart(StartDryRun dryRun) =>
+        dryRun.EarlierStarts?.FirstOrDefault(start =>
+            start.Consul is { } check && ImageRules.RefusesFiles(check, dryRun.IsStartKnown)
+        );
+
+    private static string DescribeRefusal(EarlierStart start) =>
+        $"{Phrases.List(start.Servers)} cannot start again, because Consul {start.Consul!.Version} refuses the "
+        + $"present settings: {LogTail.Quote(start.Consul.ValidationError!)}";
 
     private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedStart start)
     {
@@ -94,12 +138,31 @@ internal static class ColdStartCheck
             { Trial.Consul.ValidationError: { } complaint } =>
                 "Unless the command of the Pod completes the settings, Consul refuses them: "
                     + $"{LogTail.Quote(complaint)}",
+            { Trial.EarlierStarts: null } => "The earlier revisions cannot be read. For the reason, use -Verbose.",
+            { Trial.EarlierStarts: { } starts } when DescribeUntriedStart(starts) is { } reason => reason,
             _ when subject.Workload.Replicas <= 1 => null,
             { Services: null } => "The Services in 'retry_join' cannot be read. For the reason, use -Verbose.",
             { Trial.UnresolvedNames: null } =>
                 "No Pod could look up the names in 'retry_join'. For the reason, use -Verbose.",
             _ => null,
         };
+
+    private static string? DescribeUntriedStart(IReadOnlyList<EarlierStart> starts)
+    {
+        EarlierStart? start = starts.FirstOrDefault(static start =>
+            start.Consul is not { Version: not null, ValidationError: null }
+        );
+        if (start is null)
+        {
+            return null;
+        }
+
+        string? reason = start.Consul?.ValidationError ?? start.Consul?.Problem;
+        return Phrases.EndWithPeriod(
+            $"No Pod could confirm that the image {start.Image} of {Phrases.List(start.Servers)} accepts the "
+                + $"settings: {reason}"
+        );
+    }
 
     private static StartProblem? CheckClaimsSurvive(PetSetObservation set) =>
         PodBoundData.FromObservation(set) is { Claims: [_, ..] claims } podBoundData

@@ -68,6 +68,12 @@ internal sealed record StartDryRun
     /// </summary>
     public ImageCheck? Consul { get; init; }
 
+    /// <summary>
+    /// The same for the servers that would start with another image or other files. Null if their revisions cannot be
+    /// read.
+    /// </summary>
+    public IReadOnlyList<EarlierStart>? EarlierStarts { get; init; } = [];
+
     /// <summary>Whether no unknown script completes the files before Consul reads them.</summary>
     public bool IsStartKnown { get; init; }
 
