@@ -129,10 +129,18 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
                 return change with { PreviousRevision = null };
             }
 
-            IEnumerable<string> differences = SetupDifference
-                .FindBetween(GetValues(previousRevision), GetValues(newRevision))
-                .Select(static difference => $"{difference}");
-            return change with { Differences = [.. differences], PreviousRevision = previousRevision.Number };
+            List<string> differences = [];
+            if (previousRevision.Chart != newRevision.Chart)
+            {
+                differences.Add($"chart {previousRevision.Chart} -> {newRevision.Chart}");
+            }
+
+            differences.AddRange(
+                SetupDifference
+                    .FindBetween(GetValues(previousRevision), GetValues(newRevision))
+                    .Select(static difference => $"{difference}")
+            );
+            return change with { Differences = differences, PreviousRevision = previousRevision.Number };
         }
 
         static ServerSetup GetValues(HelmRevision revision) =>
