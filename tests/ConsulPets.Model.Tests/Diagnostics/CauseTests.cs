@@ -71,15 +71,45 @@ public sealed class CauseTests
         Assert.Null(cause.Occurrence);
     }
 
-    [Fact]
-    public void Liveness_probe_that_stops_a_server_is_quoted() =>
+    [Theory]
+    [InlineData("Liveness", 5, "[ERROR] agent: No cluster leader")]
+    [InlineData("Startup", 5, "[ERROR] agent: No cluster leader")]
+    [InlineData("Startup", 600, "[INFO]  agent: Gracefully shutting down agent...")]
+    [InlineData("Liveness", null, "[INFO]  agent: Gracefully shutting down agent...")]
+    public void Probe_that_stops_a_server_is_quoted(string probe, int? killedSecondsAgo, string line) =>
         Assert.Contains(
-            "Kubernetes stops the container because a probe fails: \"Liveness probe failed",
-            Crashed
-                .CauseOf(new() { Warnings = [new("consul-1", "Unhealthy", "Liveness probe failed: refused")] })!
-                .Detail,
+            $"Kubernetes stops the container because a probe fails: \"{probe} probe failed",
+            Crashed.CauseOf(FailedProbe(probe, killedSecondsAgo, line))!.Detail,
             StringComparison.Ordinal
         );
+
+    [Theory]
+    [InlineData("Startup", null)]
+    [InlineData("Liveness", null)]
+    [InlineData("Liveness", 600)]
+    public void Server_that_exits_by_itself_is_explained_by_its_last_error(string probe, int? killedSecondsAgo)
+    {
+        const string Error = "==> failed to parse server.json: invalid config key feature_gates";
+
+        Cause cause = Crashed.CauseOf(FailedProbe(probe, killedSecondsAgo, Error))!;
+
+        Assert.Equal($"consul-1 exits with code 1. Its last error is: \"{Error}\".", cause.Detail);
+    }
+
+    private static Evidence FailedProbe(string probe, int? killedSecondsAgo, string lastLine)
+    {
+        List<ObservedWarning> events = [new("consul-1", "Unhealthy", $"{probe} probe failed: refused")];
+        if (killedSecondsAgo is { } seconds)
+        {
+            string message = $"Container consul failed {probe.ToLowerInvariant()} probe, will be restarted";
+            events.Add(new("consul-1", "Killing", message, true) { LastTime = Given.Now.AddSeconds(-seconds) });
+        }
+
+        return Log("consul-1", lastLine) with
+        {
+            Warnings = events,
+        };
+    }
 
     [Theory]
     [InlineData(137, "Synced node info", "consul-1 was killed from outside (SIGKILL, exit code 137).")]

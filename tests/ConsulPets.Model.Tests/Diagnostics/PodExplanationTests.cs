@@ -117,6 +117,17 @@ public sealed class PodExplanationTests
     public void Probe_is_quoted_unless_the_log_explains_it(string report, string line, bool isQuoted) =>
         Assert.Equal(isQuoted, Explain(Pod, [new("a", "Unhealthy", report)], [line]).Contains(report));
 
+    [Theory]
+    [InlineData("Stopping container main", false)]
+    [InlineData("Container main failed liveness probe, will be restarted", true)]
+    public void Probe_explains_a_crash_only_if_it_has_stopped_the_container(string kill, bool isQuoted)
+    {
+        PodState pod = Pod with { Crash = new("main", 1, 3, IsRepeated: true) };
+        ObservedWarning[] events = [new("a", "Unhealthy", "Liveness probe failed"), new("a", "Killing", kill, true)];
+
+        Assert.Equal(isQuoted, Explain(pod, events, ["login failed"]).Contains("Liveness"));
+    }
+
     [Fact]
     public void Last_error_of_a_run_that_has_ended_comes_first() =>
         Assert.Matches(

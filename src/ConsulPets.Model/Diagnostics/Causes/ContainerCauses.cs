@@ -92,7 +92,7 @@ internal static partial class ContainerCauses
                 .Select(static crash => crash.Pod.Name),
         ];
         IReadOnlyList<LogLine> lines = clues.GetLog(pod, container.Name).Lines;
-        ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, exitCode, lines);
+        ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, container, lines);
         string? signal = probeFailure is null ? DescribeSignal(exitCode, lines) : null;
         Suggestion showLog = PodChecks.SuggestLogs(clues.Workload, pod, container.Name);
         LogQuote[] logs = [];
@@ -139,23 +139,41 @@ internal static partial class ContainerCauses
         };
     }
 
-    // Returns the Event of a liveness or startup probe that has made Kubernetes stop the container.
+    // Returns the Event of a liveness or startup probe that has made Kubernetes stop the container. A probe also fails
+    // for a container that exits by itself, so its failure alone proves nothing.
     private static ObservedWarning? FindFatalProbeFailure(
         Clues clues,
         ObservedPod pod,
-        int exitCode,
+        ObservedContainer container,
         IReadOnlyList<LogLine> lines
     )
     {
-        bool canFollowSignal = exitCode is 0 or 1 or 137 or 143;
+        ContainerTermination end = container.End!;
+        bool canFollowSignal = end.Code is 0 or 1 or 137 or 143;
         bool hasStartError = lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal));
         if (!canFollowSignal || hasStartError)
         {
             return null;
         }
 
-        return clues.FindWarning(pod.Name, static warning =>
-            warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Readiness", StringComparison.Ordinal)
+        ObservedWarning? kill = clues.Evidence.Warnings.FirstOrDefault(warning =>
+            warning.Subject == pod.Name && warning.IsKillByProbe(container.Name)
+        );
+
+        // The kubelet drops Events that repeat often, so the newest one can be about an earlier run.
+        DateTimeOffset runStart = end.Finished - end.RunTime;
+        bool isKillOfThisRun = kill is not null && (kill.LastTime ?? runStart) >= runStart;
+        bool wasSignaled = end.Code == 143 || DescribeSignal(end.Code, lines) is not null;
+        if (!isKillOfThisRun && !wasSignaled)
+        {
+            return null;
+        }
+
+        // A startup probe fails a few times at each start.
+        bool isStartupKill = kill is not null && kill.Message.Contains("startup probe", StringComparison.Ordinal);
+        string probe = isStartupKill ? "Startup" : "Liveness";
+        return clues.FindWarning(pod.Name, warning =>
+            warning.Reason == "Unhealthy" && warning.Message.StartsWith(probe, StringComparison.Ordinal)
         );
     }
 

@@ -59,7 +59,7 @@ internal sealed record Evidence
 /// <param name="Manager">The name under which the API server has recorded the client. Null if unknown.</param>
 internal sealed record ObservedChange(string? Kind, string Name, DateTimeOffset Time, string? Manager)
 {
-    /// <summary>What has changed in the template, or in the values of Helm.</summary>
+    /// <summary>What has changed in the template, or in the chart and the values of Helm.</summary>
     public IReadOnlyList<string> Differences { get; init; } = [];
 
     /// <summary>
@@ -101,6 +101,10 @@ internal sealed record ObservedWarning(string Subject, string Reason, string Mes
     /// <summary>Whether it reports an obstacle that a running container has overcome.</summary>
     public bool IsAboutStart =>
         Reason is "Failed" or "FailedMount" or "FailedAttachVolume" or "FailedCreatePodSandBox" or "NetworkNotReady";
+
+    /// <summary>Returns whether it reports that the kubelet stops a container because of a probe.</summary>
+    public bool IsKillByProbe(string container) =>
+        Reason == "Killing" && Message.StartsWith($"Container {container} failed ", StringComparison.Ordinal);
 }
 
 internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)

@@ -120,7 +120,7 @@ internal sealed partial class LastChange
         {
             return explainedCause with
             {
-                Remedy = "The older version of Consul cannot read the data. Return to the newer version.",
+                Remedy = "An older version of Consul can fail on newer data or settings. Return to the newer version.",
                 Fix = rollback,
             };
         }

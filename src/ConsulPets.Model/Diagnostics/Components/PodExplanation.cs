@@ -138,6 +138,11 @@ internal sealed record PodExplanation(
             .MaxBy(static warning => warning.Message.Length);
     }
 
-    private static bool IsSymptomOfError(ObservedWarning warning) =>
-        warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Liveness", StringComparison.Ordinal);
+    // A liveness probe can be the cause, unless the container exits without being stopped.
+    private bool IsSymptomOfError(ObservedWarning warning)
+    {
+        bool exitsByItself = Pod.Crash is { } crash && !Events.Any(other => other.IsKillByProbe(crash.Container));
+        bool isLiveness = warning.Message.StartsWith("Liveness", StringComparison.Ordinal);
+        return warning.Reason == "Unhealthy" && (exitsByItself || !isLiveness);
+    }
 }
