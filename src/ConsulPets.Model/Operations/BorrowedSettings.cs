@@ -23,12 +23,20 @@ internal sealed record BorrowedSettings
     /// <summary>Null before the first observation.</summary>
     private bool? IsCleanupOff { get; init; }
 
+    /// <summary>Null before the first observation.</summary>
+    private bool? IsMigrationOff { get; init; }
+
     public BorrowedSettings After(OperationObservation observation)
     {
-        bool isRecorded = observation.State is { OriginalSettings.CleanupDeadServers: true };
-        bool isCleanupOff = observation.Autopilot is { } autopilot
-            ? isRecorded && !autopilot.CleanupDeadServers
-            : IsCleanupOff ?? isRecorded;
+        OriginalSettings recorded = observation.State?.OriginalSettings ?? new OriginalSettings();
+        bool isCleanupOff = IsCleanupOff ?? recorded.CleanupDeadServers;
+        bool isMigrationOff = IsMigrationOff ?? recorded.UpgradeMigration;
+        if (observation.Autopilot is { } autopilot)
+        {
+            isCleanupOff = recorded.CleanupDeadServers && !autopilot.CleanupDeadServers;
+            isMigrationOff = recorded.UpgradeMigration && autopilot.DisableUpgradeMigration;
+        }
+
         IEnumerable<ObservedPod> outsidePods = observation.Set.Pods.Where(pod =>
             pod is { IsOutsideService: true, HasServingLabel: false, Deleting: false }
             && ServiceMembership.CanReturn(observation, pod)
@@ -45,6 +53,7 @@ internal sealed record BorrowedSettings
             ],
             WebhookWarnings = [.. ServiceMembership.GetWarnings(observation)],
             IsCleanupOff = isCleanupOff,
+            IsMigrationOff = isMigrationOff,
         };
     }
 
@@ -65,6 +74,7 @@ internal sealed record BorrowedSettings
         {
             { Kind: OperationStepKind.PauseCleanup } => this with { IsCleanupOff = true },
             { Kind: OperationStepKind.ResumeCleanup } => this with { IsCleanupOff = false },
+            { Kind: OperationStepKind.SetUpgradeMigration } => this with { IsMigrationOff = step.Number == 0 },
             { Kind: OperationStepKind.LeaveService, OnlyServer: null } => this with
             {
                 OutsideServers = [.. OutsideServers.Union([step.Target])],
@@ -128,6 +138,16 @@ internal sealed record BorrowedSettings
             warnings.Add(
                 "The command could not turn 'CleanupDeadServers' on again, so Autopilot does not remove dead servers. "
                     + $"Unless you continue the operation, run: {fix.ToCommandText(workload)}"
+            );
+        }
+
+        // With mixed versions, the migration would take the votes of the updated servers.
+        if (IsMigrationOff == true)
+        {
+            warnings.Add(
+                "Autopilot's upgrade migration stays off until you complete or undo the operation. If you do neither, "
+                    + "wait until all servers run the same version, and run "
+                    + "'consul operator autopilot set-config -disable-upgrade-migration=false' in a server's Pod."
             );
         }
 

@@ -33,6 +33,39 @@ public class BorrowedSettingsTests
     }
 
     [Fact]
+    public void Failed_run_warns_until_the_upgrade_migration_is_on_again()
+    {
+        BorrowedSettings settings = new BorrowedSettings().After(Healthy).After(SetMigration(0));
+
+        Assert.Contains("-disable-upgrade-migration=false", Assert.Single(GetWarnings(settings)));
+        Assert.Single(GetWarnings(settings.After(Healthy with { Autopilot = null })));
+        Assert.Empty(GetWarnings(settings.After(SetMigration(1))));
+
+        static StepOutcome SetMigration(int number) =>
+            new(new OperationStep(OperationStepKind.SetUpgradeMigration, "consul", "change") { Number = number }, null);
+    }
+
+    [Theory]
+    [InlineData(true, true, 1)]
+    [InlineData(true, false, 0)]
+    [InlineData(false, true, 0)]
+    public void Upgrade_migration_is_reported_only_if_an_operation_has_turned_it_off(
+        bool isRecorded,
+        bool isOff,
+        int warningCount
+    )
+    {
+        OperationState state = Given.State(OperationKind.Update, new(3, 3, false, "new"));
+        OperationObservation observation = Healthy with
+        {
+            State = state with { OriginalSettings = new(UpgradeMigration: isRecorded) },
+            Autopilot = new(2, TimeSpan.Zero) { DisableUpgradeMigration = isOff },
+        };
+
+        Assert.Equal(warningCount, GetWarnings(new BorrowedSettings().After(observation)).Count());
+    }
+
+    [Fact]
     public void Each_selector_has_one_fix_for_all_its_Services()
     {
         var server = new Dictionary<string, string> { [TemporarySelector.PodNameLabel] = "consul-1" };
