@@ -216,6 +216,29 @@ public class WorkloadChecksTests
         );
     }
 
+    [Theory]
+    [InlineData("consul", "A 'helm upgrade' without that value ends the pause.*Update-ConsulRelease")]
+    [InlineData(null, "only if Helm keeps that value.$")]
+    public void Pause_is_not_promised_for_the_next_change(string? release, string expected)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(workload =>
+                workload with
+                {
+                    DeploymentTool = "Helm",
+                    Release = release,
+                    Partition = 99,
+                    IsRolledOut = true,
+                }
+            );
+
+        ConsulPetSetCheck check = CheckInput.Of(set)["Update"];
+
+        Assert.Equal(CheckResult.Passed, check.Result);
+        Assert.Matches(expected, check.Detail);
+    }
+
     private static PetSetObservation WithoutClaims(PetSetObservation set, bool keepsData) =>
         set.Workload(static workload => workload with { ClaimTemplates = [] }) with
         {

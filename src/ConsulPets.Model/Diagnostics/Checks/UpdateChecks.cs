@@ -219,10 +219,7 @@ internal static class UpdateChecks
             && workload.Partition >= Math.Max(1, workload.Replicas)
         )
         {
-            return CheckVerdict.Passed(
-                "All servers run the newest revision. "
-                    + "The next change is rolled out only when you run Update-ConsulPetSet."
-            );
+            return CheckVerdict.Passed($"All servers run the newest revision. {DescribePause(workload)}");
         }
 
         if (workload.Partition > 0)
@@ -246,6 +243,19 @@ internal static class UpdateChecks
                 "All servers run the newest revision, but Kubernetes has not finished the rollout.",
                 new Suggestion.Show($"kubectl rollout status {subject.KubectlName}")
             );
+    }
+
+    // Each update of the tool writes the partition together with the template.
+    private static string DescribePause(ObservedWorkload workload)
+    {
+        if (ReleaseAdvice.FindRelease(workload) is null)
+        {
+            return $"Partition {workload.Partition} pauses the next rollout only if {workload.DeploymentTool} keeps "
+                + "that value.";
+        }
+
+        return $"Partition {workload.Partition} pauses rollouts. A 'helm upgrade' without that value ends the pause, "
+            + "and Kubernetes then replaces the servers. Update-ConsulRelease needs no pause.";
     }
 
     // Both controllers take fields from other owners, and Argo CD does not record that Git has the same value.
