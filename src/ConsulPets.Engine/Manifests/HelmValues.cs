@@ -107,10 +107,10 @@ internal static class HelmValues
             metricsLines.Length == 0
                 ? string.Empty
                 : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metricsLines}\n";
-        return $"{instruction} of the Helm release, "
-            + "and run 'helm upgrade'. Then roll it out with Update-ConsulPetSet:\n"
+        return $"{instruction} of the chart, and apply your values with Update-ConsulRelease. "
+            + "With Argo CD or Flux, commit them instead, and run Update-ConsulPetSet after the sync:\n"
             + globalValues
-            + $"server:\n  updatePartition: 99{debugLine}\n  extraConfig: |\n    {value}";
+            + $"server:{debugLine}\n  extraConfig: |\n    {value}";
     }
 
     // Removes a setting, and returns it as a line of Helm values. The line is empty if the setting is missing.

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
 namespace ConsulPets.Manifests;
 
 /// <summary>What a set has, and the source of its tool does not: the values of a Helm release, for example.</summary>
@@ -8,10 +11,6 @@ namespace ConsulPets.Manifests;
 /// <param name="OwnsFields">Whether this module still owns fields that it can give back.</param>
 internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool OwnsFields)
 {
-    /// <summary>Keeps Kubernetes from replacing the servers of HashiCorp's chart without regard to Raft.</summary>
-    private const string PauseAdvice =
-        "Run 'helm upgrade' with server.updatePartition=99, and then roll out the change with Update-ConsulPetSet.";
-
     public bool IsOfChart { get; init; }
 
     /// <summary>The installed version of HashiCorp's chart. Null for another chart, or if it is unknown.</summary>
@@ -26,34 +25,44 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
         }
 
         bool areAllAssignments = Values.All(static value => value.Contains('=', StringComparison.Ordinal));
-        if (!IsOfChart || !areAllAssignments || ChartVersion is null)
+        string? release = ReleaseAdvice.FindRelease(workload);
+        if (!IsOfChart || !areAllAssignments || ChartVersion is null || release is null)
         {
-            return $"When this command has succeeded, update the source of the set. {Advice}";
+            return $"When this command has succeeded, update the source of the set. {FindAdvice(workload)}";
         }
 
-        string values = string.Join(',', ["server.updatePartition=99", .. Values]);
+        JsonNode values = CreateHashtable();
         string command = workload.Scope.FormatCommand(
-            $"helm upgrade {workload.Release} hashicorp/consul --version {ChartVersion} --reuse-values --set {values}"
+            $"Update-ConsulRelease {release} -Chart hashicorp/consul -Version {ChartVersion} -Set {values}"
         );
-        return "Until the values match, 'helm upgrade' fails or reverts this change. When the change has succeeded "
-            + "on all servers, set the value with a paused rollout, and run Update-ConsulPetSet. "
-            + $"Only if that succeeds, set server.updatePartition=0. For an unmodified chart, begin with: {command}";
+        return "Until the values match, the next upgrade of the release fails or reverts this change. When the change "
+            + "has succeeded on all servers, set the same values in the release, and in your values file. "
+            + $"For an unmodified chart, run: {command}";
     }
 
-    /// <summary>Null if nothing differs.</summary>
-    public string? Advice
+    /// <summary>Returns how to make the source equal to the set. Null if nothing differs.</summary>
+    public string? FindAdvice(ObservedWorkload workload)
     {
-        get
+        if (Values.Count == 0)
         {
-            if (Values.Count == 0)
-            {
-                return null;
-            }
-
-            string advice =
-                $"In the configuration of {Tool}, set {string.Join(", ", Values)}. "
-                + $"Otherwise, the next update of {Tool} fails or reverts these values.";
-            return IsOfChart ? $"{advice} {PauseAdvice}" : advice;
+            return null;
         }
+
+        string? command = ReleaseAdvice.FindRelease(workload) is null ? null : " with Update-ConsulRelease";
+        return $"In the configuration of {Tool}, set {string.Join(", ", Values)}{command}. "
+            + $"Otherwise, the next update of {Tool} fails or reverts these values.";
+    }
+
+    private JsonObject CreateHashtable()
+    {
+        var hashtable = new JsonObject();
+        foreach (string assignment in Values)
+        {
+            string[] parts = assignment.Split('=', 2);
+            bool isNumber = int.TryParse(parts[1], CultureInfo.InvariantCulture, out int number);
+            hashtable[parts[0]] = isNumber ? number : parts[1];
+        }
+
+        return hashtable;
     }
 }

@@ -45,26 +45,18 @@ internal static class MeshRemedy
         return pods.Length == 0 ? [] : [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself."];
     }
 
-    /// <summary>
-    /// Returns how to run the chart's job for ACLs, which writes the auth methods. A paused release has no such job.
-    /// </summary>
+    /// <summary>Returns how to run the chart's job for ACLs, which writes the auth methods.</summary>
     public static (string Advice, ShellCommand? Command) SuggestLoginRepair(ObservedWorkload set)
     {
-        // The end of a pause would let Kubernetes replace outdated servers.
-        if (set.Release is null || !(set.IsRolledOut || set.IsOnDelete))
+        if (ReleaseAdvice.FindRelease(set) is { } release)
         {
-            return (
-                "First complete any rollout of the servers, and apply the chart of the injector again, "
-                    + "with server.updatePartition=0.",
-                null
-            );
+            return (ReleaseAdvice.ChartVariables, ReleaseAdvice.CreateJobCommand(set, release));
         }
 
-        // Without a version, Helm would install the newest chart.
-        ShellCommand upgrade =
-            $"helm upgrade {set.Release} $chart --version ($version ?? 'unset') --reuse-values --set "
-            + $"server.updatePartition=0";
-        return ("Set $chart to the chart of the release, and $version to its installed version.", upgrade);
+        return (
+            "First complete any rollout of the servers, and apply the chart of the injector again, without a pause.",
+            null
+        );
     }
 
     private static IEnumerable<ShellCommand> CreateRolloutCommands(string verb, IEnumerable<MeshPod> pods) =>

@@ -302,7 +302,7 @@ internal static class OperationStart
         }
 
         (string, Suggestion) suggestion = lacksImage
-            ? ("return to the previous revision", new Suggestion.Undo())
+            ? ("return to the previous revision", ReleaseAdvice.SuggestRollback(view.Workload))
             : ("complete the update", new Suggestion.Update());
         return OperationDecision.Refuse(
             PlanRefusal.Suggest(view.Workload, ErrorId.PetSetIsUpdating, message, suggestion)

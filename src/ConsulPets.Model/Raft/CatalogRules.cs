@@ -58,14 +58,14 @@ internal static class CatalogRules
 
     public static string SuggestTokenFix(ObservedWorkload workload)
     {
-        if (workload is { IsFromChart: true, Release: not null })
+        string? release = ReleaseAdvice.FindRelease(workload);
+        if (workload.IsFromChart && release is not null)
         {
-            return "The chart's ACL Job sets the tokens of the servers that run at that time. To run it again, "
-                + "wait until no rollout is pending, and run 'helm upgrade' with the installed version of the chart, "
-                + "--reuse-values, and --set server.updatePartition=0.";
+            string command = workload.Scope.FormatCommand(ReleaseAdvice.CreateJobCommand(workload, release));
+            return $"The chart's ACL Job sets these tokens. {ReleaseAdvice.ChartVariables} Then run: {command}";
         }
 
-        string? helmAlternative = workload.Release is null ? null : "'helm upgrade', or run ";
+        string? helmAlternative = release is null ? null : "Update-ConsulRelease, or run ";
         return $"Run {helmAlternative}'consul acl set-agent-token agent <token>' in each of these Pods.";
     }
 

@@ -28,21 +28,14 @@ public sealed class BadHelmValueScenario
             ),
             detail
         );
-        Assert.StartsWith(
-            "helm get values consul --revision 1 --output yaml",
-            finding.Text("Fix"),
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("Undo-ConsulRelease consul", finding.Text("Fix"), StringComparison.Ordinal);
 
         // A diagnosis finds no crash while the kubelet reports the next start as running.
         set.WaitForBackOff(set.Servers[2]);
         Assert.Equal("RollbackNeedsHelm", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
 
-        helm.Run(
-            $"upgrade consul {HelmRelease.Chart} --values - --set server.updatePartition=99",
-            helm.Run("get values consul --revision 1 --output yaml")
-        );
-        set.Shell.Ok("Update-ConsulPetSet consul-server @kube -UnhealthyFirst");
+        set.Admin.Ok($"Set-Alias helm (Get-Command '{Helm.Programs[0]}').Source -Scope Global");
+        set.Admin.Ok($"Undo-ConsulRelease consul @kube -Namespace {set.Ns.Name}");
         set.AssertHealthy();
     }
 }

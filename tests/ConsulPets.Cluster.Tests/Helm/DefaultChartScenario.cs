@@ -32,7 +32,10 @@ public sealed class DefaultChartScenario(ITestOutputHelper output)
         {
             string warning = Assert.Single(shell.Ok("Update-ConsulPetSet consul-server @kube -Image $other").Warnings);
             client.AssertNoneFailed();
-            Assert.Matches(@"helm upgrade consul hashicorp/consul --version '?\d.*=99,global.image=", warning);
+            Assert.Matches(
+                @"Update-ConsulRelease consul -Chart hashicorp/consul -Version '?\d.*'global.image' = ",
+                warning
+            );
         }
 
         ns.LoseVolumes(HelmRelease.Servers[1..]);

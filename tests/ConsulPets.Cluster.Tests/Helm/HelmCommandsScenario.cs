@@ -59,7 +59,7 @@ public sealed class HelmCommandsScenario
             shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested")
         );
         Assert.Contains(
-            "server.updatePartition=0",
+            "Update-ConsulRelease consul",
             shell.Show("Reset-ConsulPet consul-server-1 @kube"),
             StringComparison.Ordinal
         );
@@ -97,6 +97,6 @@ public sealed class HelmCommandsScenario
         ns.LoseVolumes(HelmRelease.Servers[1..]);
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
         shell.Ok($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'");
-        Assert.Matches("Repaired .*server.updatePartition=0", shell.Host.Screen);
+        Assert.Matches("Repaired .*Update-ConsulRelease consul", shell.Host.Screen);
     }
 }

@@ -24,6 +24,7 @@ internal sealed partial class ChartMesh : IDisposable
         (this.ns, this.output, kubectl, helm) = (ns, output, new(ns), new(ns, Helm.Programs[0]));
         Shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
         Shell.Set("chart", Chart);
+        Shell.Ok($"Set-Alias helm (Get-Command '{Helm.Programs[0]}').Source -Scope Global");
         Shell.Set("file", Path.Combine(ns.Folder, "saved.snap"));
         Shell.Set(
             "PSDefaultParameterValues",
@@ -103,8 +104,7 @@ internal sealed partial class ChartMesh : IDisposable
         }
 
         string clusterOptions = $"--kubeconfig '{ns.Cluster.AdminKubeConfig}' --namespace {ns.Name}";
-        string script = line.Replace("kubectl ", $"kubectl {clusterOptions} ", StringComparison.Ordinal)
-            .Replace("helm upgrade", $"& '{Helm.Programs[0]}' upgrade", StringComparison.Ordinal);
+        string script = line.Replace("kubectl ", $"kubectl {clusterOptions} ", StringComparison.Ordinal);
         output.WriteLine($"{DateTime.UtcNow:T} > {line}");
         ShellResult result = Shell.Ok(
             script == line ? $"& {{ {line} }} 6>&1" : $"$text = {script} 2>&1; if ($LASTEXITCODE) {{ throw \"$text\" }}"
@@ -221,6 +221,9 @@ internal sealed partial class ChartMesh : IDisposable
     private static string GetFixturePath(string name) =>
         Repository.PathOf("tests", "ConsulPets.Cluster.Tests", "Mesh", name);
 
-    [GeneratedRegex(@"^(kubectl |helm |Restart-ConsulPetSet |Find-StalePet |'\{)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"^(kubectl |Update-ConsulRelease |Restart-ConsulPetSet |Find-StalePet |'\{)",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex CommandPattern();
 }

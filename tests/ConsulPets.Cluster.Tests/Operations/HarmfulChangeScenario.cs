@@ -223,7 +223,7 @@ public sealed class HarmfulChangeScenario
 
         AssertFails("ChangeRejected", "didn't have enough", result);
         Assert.Contains(
-            "upgrade the Helm release",
+            "Undo-ConsulRelease consul",
             Assert.Single(result.Errors).ErrorDetails.RecommendedAction,
             StringComparison.Ordinal
         );

@@ -8,9 +8,8 @@ public class HelmValuesTests
     public void New_settings_are_merged_into_the_existing_ones() =>
         Assert.Equal(
             """
-            Set this value of the Helm release, and run 'helm upgrade'. Then roll it out with Update-ConsulPetSet:
+            Set this value of the chart, and apply your values with Update-ConsulRelease. With Argo CD or Flux, commit them instead, and run Update-ConsulPetSet after the sync:
             server:
-              updatePartition: 99
               extraConfig: |
                 {
                   "performance": {
@@ -46,7 +45,6 @@ global:
     enableHostMetrics: false
     prefixFilter: {"allowList":["a"],"blockList":["b"]}
 server:
-  updatePartition: 99
   enableAgentDebug: true
   extraConfig: |
     {}

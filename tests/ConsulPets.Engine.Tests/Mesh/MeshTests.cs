@@ -147,7 +147,7 @@ public class MeshTests : RecordedMeshTest
         Answer(".*/chart/serviceaccounts", 200, """{"items":[{"metadata":{"uid":"new"}}]}""");
         ForgetWeb();
         Assert.Matches(
-            "\nhelm upgrade .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n"
+            "\nUpdate-ConsulRelease .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n"
                 + ".*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
             string.Join(
                 '\n',
@@ -282,17 +282,17 @@ public class MeshTests : RecordedMeshTest
     }
 
     [Theory]
-    [InlineData("consul", true, "helm upgrade consul .*--version")]
-    [InlineData("consul", false, "^(?!.*helm upgrade consul)")]
-    [InlineData(null, true, "^(?!.*helm upgrade)")]
-    public async Task Repair_of_the_logins_neither_changes_the_chart_nor_starts_a_rollout(
+    [InlineData("consul", 0, "Update-ConsulRelease consul -Chart .chart -Version (?!.*-Set)")]
+    [InlineData("consul", 99, "Update-ConsulRelease consul .* -Set @{ 'server.updatePartition' = 0 }")]
+    [InlineData(null, 0, "^(?!.*Update-ConsulRelease)")]
+    public async Task Repair_of_the_logins_runs_the_Jobs_of_the_installed_chart(
         string? release,
-        bool isRolledOut,
+        int partition,
         string expected
     )
     {
         MeshView view = (await FindFaultsAsync()).View with { BrokenAuthMethods = ["method"] };
-        ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
+        ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, Partition = partition };
         Assert.Matches(expected, string.Join(' ', MeshRestoreRules.DescribeResult(MeshFaults.Evaluate(view), set)));
     }
 

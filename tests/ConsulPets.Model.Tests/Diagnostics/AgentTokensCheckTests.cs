@@ -126,7 +126,7 @@ public class AgentTokensCheckTests
         )["AgentTokens"];
         Assert.Equal(
             (CheckResult.Warning, release is not null),
-            (check.Result, check.Detail.Contains("helm upgrade", StringComparison.Ordinal))
+            (check.Result, check.Detail.Contains("Update-ConsulRelease", StringComparison.Ordinal))
         );
     }
 
@@ -164,13 +164,13 @@ public class AgentTokensCheckTests
     }
 
     [Fact]
-    public void Advice_for_the_chart_names_the_partition()
+    public void Advice_for_the_chart_names_the_command_that_runs_its_Job()
     {
         var labels = new Dictionary<string, string> { ["chart"] = "consul-helm" };
         ConsulPetSetCheck check = Rejected.WithObservation(set =>
             set.Workload(workload => workload with { Release = "mesh", TemplateLabels = labels })
         )["AgentTokens"];
-        Assert.Contains("server.updatePartition=0", check.Detail, StringComparison.Ordinal);
+        Assert.Contains("Update-ConsulRelease mesh -Chart $chart", check.Detail, StringComparison.Ordinal);
         Assert.Equal("helm history mesh --max 1", check.Fix);
     }
 

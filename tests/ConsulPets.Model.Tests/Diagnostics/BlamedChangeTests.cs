@@ -115,7 +115,7 @@ public sealed class BlamedChangeTests
             .NoConsul();
 
         Assert.StartsWith(
-            "If the set worked before that change, upgrade with the previous values",
+            "If the set worked before that change, return to the previous Helm revision",
             set.CauseOf(Changed(null, 300))!.Remedy,
             StringComparison.Ordinal
         );

@@ -39,7 +39,7 @@ public sealed class LastChangeTests
     }
 
     [Fact]
-    public void Value_from_Helm_goes_back_to_Helm_and_no_check_suggests_a_rollback()
+    public void Value_from_Helm_goes_back_to_Helm_and_no_check_suggests_a_rollback_of_the_set()
     {
         Evidence evidence = Changes(
             new(null, "consul", Ago(301), "helm") { PreviousRevision = 4 },
@@ -53,14 +53,18 @@ public sealed class LastChangeTests
             .Run();
 
         Assert.Matches(
-            "Helm changed .* Upgrade with the previous values.* do not restart consul-0, consul-1",
+            "Helm changed .* Return to the previous Helm revision.* do not restart consul-0, consul-1",
             checks[0].Detail
         );
-        Assert.Equal("helm get values consul --revision 4 --output yaml", checks[0].Fix);
+        Assert.Equal("Undo-ConsulRelease consul", checks[0].Fix);
         Assert.DoesNotContain(checks, static check =>
             check.Fix?.Contains("-ConsulPetSet", StringComparison.Ordinal) == true
         );
     }
+
+    [Fact]
+    public void Rollout_of_a_release_goes_back_to_Helm_if_its_author_is_unknown() =>
+        Assert.Equal(new Suggestion.UndoRelease("consul"), InRollout.CauseOf()!.Fix);
 
     [Theory]
     [InlineData("helm")]

@@ -52,7 +52,7 @@ public sealed class RecordedCauseTests
             "Pods",
             "Crash",
             "ui_konfig.*Helm changed the release.*do not restart",
-            "^helm get values consul --revision 1 "
+            "^Undo-ConsulRelease consul$"
         ),
         ["image-gone"] = (
             "Image",

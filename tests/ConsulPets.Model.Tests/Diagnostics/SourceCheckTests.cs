@@ -31,7 +31,7 @@ public class SourceCheckTests
     }
 
     [Fact]
-    public void Command_for_Helm_comes_after_success_and_before_the_end_of_the_pause()
+    public void Command_for_Helm_comes_after_success_and_keeps_the_chart()
     {
         var differences = new SourceDifferences("Helm", ["server.replicas=3"], IsRead: true, OwnsFields: false)
         {
@@ -42,7 +42,7 @@ public class SourceCheckTests
         string? warning = differences.FindWarning(Observing.Given.Healthy().Workload with { Release = "consul" });
 
         Assert.Matches(
-            "has succeeded.*Only if that succeeds.*updatePartition=0.*helm upgrade consul .*2.0.3.*server.replicas=3",
+            "has succeeded.*Update-ConsulRelease consul .*-Version 2.0.3 -Set @{ 'server.replicas' = 3 }$",
             warning
         );
     }

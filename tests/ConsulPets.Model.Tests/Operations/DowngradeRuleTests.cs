@@ -1,9 +1,42 @@
+using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Operations;
 
 public class DowngradeRuleTests
 {
+    [Theory]
+    [InlineData(null, "run: Undo-ConsulPetSet consul -ToRevision 3$")]
+    [InlineData("mesh", "^(?!.*Undo-ConsulPetSet).*Undo-ConsulRelease.*helm history mesh$")]
+    public void Release_returns_to_an_image_through_Helm(string? release, string expected)
+    {
+        const string Image = "consul:1.21.4";
+        var revision = new ConsulRevision
+        {
+            PetSet = "consul",
+            Namespace = "default",
+            Revision = 3,
+            Time = DateTime.UnixEpoch,
+            Image = Image,
+            Changes = [],
+            Servers = [],
+            IsCurrent = false,
+        };
+        PlanRefusal refusal = DowngradeRule.Check("consul", ["consul:1.22.0"], Image)!;
+
+        refusal = DowngradeRule.WithRollback(
+            refusal,
+            Given.StatefulSet() with
+            {
+                Release = release,
+            },
+            Image,
+            [revision]
+        );
+
+        Assert.Matches(expected, refusal.RecommendedAction);
+    }
+
     [Theory]
     [InlineData("hashicorp/consul:1.22.0", "hashicorp/consul:1.8.7", true)]
     [InlineData("hashicorp/consul:1.22.1", "hashicorp/consul:1.22.0", true)]

@@ -109,7 +109,7 @@ public partial class HarmfulChangeTests
 
     [Theory]
     [InlineData(false, "Undo-ConsulPetSet consul")]
-    [InlineData(true, "upgrade the Helm release with its previous values")]
+    [InlineData(true, "Undo-ConsulRelease consul")]
     public void Change_that_the_command_cannot_take_back_names_its_cure(bool isByHelm, string cure)
     {
         OperationObservation observation = Reloaded(Throttled, isByHelm ? UpdateMethod.Reload : UpdateMethod.Restart);

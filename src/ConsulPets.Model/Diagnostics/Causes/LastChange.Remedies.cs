@@ -126,6 +126,11 @@ internal sealed partial class LastChange
         }
 
         // Without a suspect, no fact has named the change.
+        if (suspects.Length == 0 && rollback is Suggestion.Undo)
+        {
+            rollback = ReleaseAdvice.SuggestRollback(clues.Workload);
+        }
+
         string? reason = suspects.Length == 0 ? "The problem began with the rollout. " : null;
         if (FindRemedyAtSource(suspects, isInFiles) is not (string remedy, var step))
         {
@@ -164,6 +169,8 @@ internal sealed partial class LastChange
         {
             null => null,
             _ when IsFromGit(templateChange) => "revert the commit",
+            { IsByHelm: true } when ReleaseAdvice.FindRelease(clues.Workload) is { } release =>
+                $"run {new Suggestion.UndoRelease(release).ToCommandText(clues.Workload)}",
             { IsByHelm: true } => "see docs/runbooks/helm.md",
             _ => rollback is Suggestion.Undo ? $"run {rollback.ToCommandText(clues.Workload)}" : null,
         };
@@ -190,20 +197,13 @@ internal sealed partial class LastChange
 
         if (suspects.Any(static change => change.IsByHelm))
         {
-            int partition = needsManualRollout && CanDeletePods(affectedPods) ? 0 : 99;
-            string? partitionAdvice = clues.Workload.IsFromChart ? $" and server.updatePartition={partition}" : null;
-            int? previousRevision = (int?)
-                suspects.Where(static change => change.IsByHelm).Min(static change => change.PreviousRevision);
-            string? source = previousRevision is null ? " from Helm's history" : null;
-            string firstStep = $"{BeginRevert("Upgrade")} with the previous values{source}";
-            Suggestion? step = null;
-            if (clues.Workload.Release is { } release)
+            if (!needsManualRollout && ReleaseAdvice.FindRelease(clues.Workload) is { } release)
             {
-                step = previousRevision is null
-                    ? new Suggestion.Show($"helm history {release}")
-                    : new Suggestion.Show($"helm get values {release}{previousRevision:--revision} --output yaml");
+                return ($"{BeginRevert("Return")} to the previous Helm revision.", new Suggestion.UndoRelease(release));
             }
-            return ($"{firstStep}{partitionAdvice}. {secondStep}", step);
+
+            string firstStep = $"{BeginRevert("Upgrade")} with the previous chart and values.";
+            return ($"{firstStep} {secondStep}", SuggestShowPreviousValues(suspects));
         }
 
         string changedObjects = string.Join(" and ", suspects.Take(3).Select(DescribeObject));
@@ -212,5 +212,19 @@ internal sealed partial class LastChange
                 ? $"Correct or revert the change of {changedObjects}."
                 : cause.Remedy;
         return isInFiles ? ($"{remedy} Check again.", null) : null;
+    }
+
+    private Suggestion.Show? SuggestShowPreviousValues(ObservedChange[] suspects)
+    {
+        if (clues.Workload.Release is not { } release)
+        {
+            return null;
+        }
+
+        IEnumerable<ObservedChange> helmChanges = suspects.Where(static change => change.IsByHelm);
+        int? revision = (int?)helmChanges.Min(static change => change.PreviousRevision);
+        return revision is null
+            ? new Suggestion.Show($"helm history {release}")
+            : new Suggestion.Show($"helm get values {release}{revision:--revision} --output yaml");
     }
 }

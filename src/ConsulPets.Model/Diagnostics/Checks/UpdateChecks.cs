@@ -129,11 +129,14 @@ internal static class UpdateChecks
             _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped(
                 "The set is not compared with its source while an operation is unfinished."
             ),
-            { Advice: { } advice, IsRead: true } => CheckVerdict.Warning(
-                $"The set differs from its source. {advice}",
+            { Values.Count: > 0, IsRead: true } => CheckVerdict.Warning(
+                $"The set differs from its source. {differences.FindAdvice(subject.Workload)}",
                 null
             ),
-            { Advice: { } advice } => CheckVerdict.Warning($"The set may differ from its source. {advice}", null),
+            { Values.Count: > 0 } => CheckVerdict.Warning(
+                $"The set may differ from its source. {differences.FindAdvice(subject.Workload)}",
+                null
+            ),
             { OwnsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can "
                     + "fail with a conflict.",

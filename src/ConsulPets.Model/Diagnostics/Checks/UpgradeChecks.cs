@@ -180,9 +180,12 @@ internal static class UpgradeChecks
             && oldVersion.Series < ConsulVersions.Wal.Default
             && newVersion.Series >= ConsulVersions.Wal.Default;
         string walNote = switchesToWal ? ", or a server gets a new volume" : string.Empty;
+        string command = ReleaseAdvice.FindRelease(dryRun.Change.Workload) is null
+            ? "Undo-ConsulPetSet"
+            : "Undo-ConsulRelease";
         return CheckVerdict.Passed(
             $"Consul {oldVersion} can read the data after the upgrade. "
-                + $"Undo-ConsulPetSet works until you use new features{walNote}."
+                + $"{command} works until you use new features{walNote}."
         );
     }
 

@@ -11,7 +11,7 @@ internal abstract record Suggestion
     /// <summary>
     /// Whether the command is an operation on the whole set. Nothing else may change the set until it is complete.
     /// </summary>
-    public bool IsOperation => this is Resize or Resume or Suspend or Update or Undo or Reset or Protect;
+    public bool IsOperation => this is Resize or Resume or Suspend or Update or Undo or UndoRelease or Reset or Protect;
 
     /// <summary>
     /// Whether the command would interfere with an operation. One that removes dead voters does not, because the
@@ -97,6 +97,7 @@ internal abstract record Suggestion
             ),
             Change change => ShellCommand.Create($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo undo => ShellCommand.Create($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
+            UndoRelease undo => ShellCommand.Create($"Undo-ConsulRelease {undo.Release}"),
             Protect protect => protect.Goal.ToCommand(set),
             Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Create(
                 $"{resize.ToCommand(set)} -WhatIf"
@@ -158,6 +159,9 @@ internal abstract record Suggestion
 
     /// <param name="Revision">Null for the previous one.</param>
     public sealed record Undo(long? Revision = null) : Suggestion;
+
+    /// <summary>Takes back a change that Helm has made. Unlike <see cref="Undo"/>, it restores all objects.</summary>
+    public sealed record UndoRelease(string Release) : Suggestion;
 
     /// <summary>Continues an interrupted command, which the user has confirmed.</summary>
     public sealed record Protect(ProtectionGoal Goal) : Suggestion;

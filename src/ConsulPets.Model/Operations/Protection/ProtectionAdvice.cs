@@ -21,12 +21,7 @@ internal static class ProtectionAdvice
             "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false (roll out soon: "
                 + "old Pods cannot restart)"
         ),
-        (
-            1,
-            SecurityFeature.Acl,
-            "global.acls.manageSystemACLs=true (after the rollout, upgrade once with server.updatePartition=0 "
-                + "to create the tokens)"
-        ),
+        (1, SecurityFeature.Acl, "global.acls.manageSystemACLs=true"),
         (1, SecurityFeature.Acl, "server.extraConfig: \"acl\": { \"default_policy\": \"allow\" }"),
         (2, SecurityFeature.Gossip, "server.extraConfig: remove \"encrypt_verify_outgoing\""),
         (2, SecurityFeature.Tls, "server.extraConfig: \"verify_outgoing\": true"),
@@ -59,13 +54,21 @@ internal static class ProtectionAdvice
             workload,
             $"its configuration comes from {workload.DeploymentTool ?? "a manifest"}",
             workload.IsFromChart
-                ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, "
-                    + "and roll it out with Update-ConsulPetSet. Skip features that are already on. "
+                ? $"{DescribeStep(workload, features)} Skip features that are already on. "
                     + "If the chart runs client agents, set client.extraConfig too. "
                     + $"Prepare all other clients after step 1.{gossipNote}{tlsNote}{string.Concat(upgrades)}"
                 : "Change the configuration there, with one rollout for each stage. "
                     + "For the settings, run: Get-Help Protect-ConsulPetSet"
         );
+    }
+
+    private static string DescribeStep(ObservedWorkload workload, IReadOnlyList<SecurityFeature> features)
+    {
+        string step = ReleaseAdvice.FindRelease(workload) is null
+            ? "For each step, apply the values with the update strategy OnDelete, and run Update-ConsulPetSet."
+            : "For each step, set the values with Update-ConsulRelease.";
+        bool lacksJob = workload.Partition > 0 && features.Contains(SecurityFeature.Acl);
+        return lacksJob ? $"{step} Remove 'server.updatePartition', or the chart creates no tokens." : step;
     }
 
     /// <summary>Returns what the remaining rollouts mean for clients.</summary>

@@ -97,7 +97,7 @@ internal static class RollbackRevision
         new(
             ErrorId.RollbackNeedsHelm,
             FormattableString.Invariant($"Revision {number} of '{workload.Name}' had other settings of Consul. ")
-                + "They are in the ConfigMaps of the Helm chart, which only 'helm upgrade' restores.",
+                + "They are in the ConfigMaps of the Helm chart, which only Helm restores.",
             AdviseRevertAtSource(workload)
         );
 
@@ -110,8 +110,11 @@ internal static class RollbackRevision
             return Advice.Run("To roll back, revert the commit. After the sync", update);
         }
 
-        string? pause = workload.IsFromChart ? " and with server.updatePartition=99" : null;
-        string upgrade = $"To roll back, upgrade the Helm release with its previous values{pause}. After that";
-        return Advice.Run(upgrade, update);
+        if (ReleaseAdvice.FindRelease(workload) is { } release)
+        {
+            return Advice.Run("To roll back", new Suggestion.UndoRelease(release).ToCommand(workload.Name));
+        }
+
+        return Advice.Run("To roll back, apply the chart with its previous values. After that", update);
     }
 }

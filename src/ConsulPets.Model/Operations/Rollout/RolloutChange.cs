@@ -169,7 +169,7 @@ internal sealed record RolloutChange(
             $"An update of '{workload.Name}' is not complete, and this command would also roll it out: "
                 + $"{Phrases.List([.. unrequestedChanges.Select(FormatDifference)])}.",
             ("complete the update first", new Suggestion.Update()),
-            ("roll it back instead", new Suggestion.Undo())
+            ("roll it back instead", ReleaseAdvice.SuggestRollback(workload))
         );
         string combineAdvice =
             operation.Kind == OperationKind.Update

@@ -67,6 +67,17 @@ internal static class DowngradeRule
             return refusal;
         }
 
+        // An earlier template of a release can lack the start guard, and need the settings of an earlier chart.
+        if (ReleaseAdvice.FindRelease(workload) is { } release)
+        {
+            Advice releaseAdvice = Advice.Run(
+                " To return to a Helm revision that ran this image, use Undo-ConsulRelease with -ToRevision. "
+                    + "To list the revisions",
+                new Suggestion.Show($"helm history {release}").ToCommand(workload)
+            );
+            return refusal with { Advice = refusal.Advice + releaseAdvice };
+        }
+
         Advice rollbackAdvice = Advice.Run(
             $" To return to revision {target.Revision}, which ran this image",
             new Suggestion.Undo(target.Revision).ToCommand(workload)

@@ -91,14 +91,15 @@ public sealed class AutomaticRollbackTests
         ObservedWorkload workload = Given.StatefulSet() with
         {
             GitOpsController = new(GitOpsController.Application, "argocd", "consul"),
+            Release = "consul",
         };
 
         Assert.Matches("revert the commit.*-UnhealthyFirst", $"{HarmfulChange.GetRollbackAdvice(workload, Update)}");
     }
 
     [Theory]
-    [InlineData("consul-helm", "template-2", "previous values and with server.updatePartition=99")]
-    [InlineData("other", "template-2", "previous values\\.")]
+    [InlineData("consul-helm", "template-2", "Undo-ConsulRelease consul$")]
+    [InlineData("other", "template-2", "Undo-ConsulRelease consul$")]
     [InlineData("consul-helm", "template-1", "Undo-ConsulPetSet")]
     public void Only_a_change_from_Helm_is_reverted_with_Helm(string chart, string replacedTemplate, string expected)
     {
