@@ -19,10 +19,13 @@ internal static class ReleaseAdvice
     /// Returns the command that takes back a template that is not rolled out yet. Without an operation of this module,
     /// the template of a release is from Helm.
     /// </summary>
-    public static Suggestion SuggestRollback(ObservedWorkload workload) =>
-        workload.Operation is null && FindRelease(workload) is { } release
+    public static Suggestion SuggestRollback(ObservedWorkload workload)
+    {
+        bool isFromHelm = workload.Operation is null || workload.ReleaseChange is not null;
+        return isFromHelm && FindRelease(workload) is { } release
             ? new Suggestion.UndoRelease(release)
             : new Suggestion.Undo();
+    }
 
     /// <summary>Returns the command that runs the chart's Jobs again. It needs <see cref="ChartVariables"/>.</summary>
     public static ShellCommand CreateJobCommand(ObservedWorkload workload, string release)
