@@ -11,6 +11,13 @@ namespace ConsulPets.Manifests;
 /// <param name="OwnsFields">Whether this module still owns fields that it can give back.</param>
 internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool OwnsFields)
 {
+    private const string NoServers = "server.replicas=0";
+
+    // Update-ConsulRelease refuses a suspended set.
+    private const string SuspendAdvice =
+        $"The release does not have {NoServers}, so 'helm upgrade' fails or starts the servers. "
+        + "Before you change the release, run Resume-ConsulPetSet.";
+
     public bool IsOfChart { get; init; }
 
     /// <summary>The installed version of HashiCorp's chart. Null for another chart, or if it is unknown.</summary>
@@ -22,6 +29,11 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
         if (Values.Count == 0)
         {
             return null;
+        }
+
+        if (IsSuspendedRelease(workload))
+        {
+            return SuspendAdvice;
         }
 
         bool areAllAssignments = Values.All(static value => value.Contains('=', StringComparison.Ordinal));
@@ -48,10 +60,18 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
             return null;
         }
 
+        if (IsSuspendedRelease(workload))
+        {
+            return SuspendAdvice;
+        }
+
         string? command = ReleaseAdvice.FindRelease(workload) is null ? null : " with Update-ConsulRelease";
         return $"In the configuration of {Tool}, set {string.Join(", ", Values)}{command}. "
             + $"Otherwise, the next update of {Tool} fails or reverts these values.";
     }
+
+    private bool IsSuspendedRelease(ObservedWorkload workload) =>
+        Values.Contains(NoServers) && ReleaseAdvice.FindRelease(workload) is not null;
 
     private JsonObject CreateHashtable()
     {

@@ -31,6 +31,17 @@ public class SourceCheckTests
     }
 
     [Fact]
+    public void Suspended_release_is_resumed_before_it_is_changed()
+    {
+        var differences = new SourceDifferences("Helm", ["server.replicas=0"], IsRead: true, OwnsFields: false);
+        ObservedWorkload workload = Observing.Given.Healthy().Workload with { Release = "consul" };
+
+        Assert.All([differences.FindWarning(workload), differences.FindAdvice(workload)], static text =>
+            Assert.Matches("^(?!.*Update-ConsulRelease).*Resume-ConsulPetSet", text)
+        );
+    }
+
+    [Fact]
     public void Command_for_Helm_comes_after_success_and_keeps_the_chart()
     {
         var differences = new SourceDifferences("Helm", ["server.replicas=3"], IsRead: true, OwnsFields: false)
