@@ -122,5 +122,5 @@ internal sealed class TestRelease : IDisposable
         Namespace.Dispose();
     }
 
-    private static string CreateAlias(string program) => $"${{alias:global:helm}} = (Get-Command '{program}').Path";
+    public static string CreateAlias(string program) => $"${{alias:global:helm}} = (Get-Command '{program}').Path";
 }
