@@ -6,8 +6,8 @@ using ConsulPets.Helm;
 namespace ConsulPets.Engine.Helm;
 
 /// <summary>
-/// A requested <c>helm upgrade</c>. Its values are in a private folder, so Helm later writes what its dry run has shown,
-/// even if a file changes meanwhile.
+/// A requested <c>helm upgrade</c>. Its values are in a private folder, so Helm later writes what its dry run has
+/// shown, even if a file changes meanwhile.
 /// </summary>
 /// <param name="options">The user's own options for Helm.</param>
 internal sealed class HelmUpgrade(string chart, string? version, IReadOnlyList<string> options) : IDisposable

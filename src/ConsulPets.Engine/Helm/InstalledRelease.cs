@@ -18,7 +18,9 @@ internal sealed record InstalledRelease(ReleaseHistory History, ObservedWorkload
         Servers?.ReleaseChange is { } change && History.Newest.Number <= change.Revision ? change : null;
 
     /// <param name="name">Null for the only release of Consul in the namespace.</param>
-    /// <exception cref="ConsulPetsException">ReleaseNotFound, ReleaseAmbiguous, PetSetIsManaged, and others.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// ReleaseNotFound, ReleaseAmbiguous, PetSetIsManaged, and others.
+    /// </exception>
     public static async Task<InstalledRelease> FindAsync(
         ClusterConnection cluster,
         string namespaceName,

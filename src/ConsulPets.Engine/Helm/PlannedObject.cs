@@ -42,8 +42,8 @@ internal sealed record PlannedObject(KubernetesResource Resource, string? Namesp
         && live.Annotations().GetValueOrDefault("helm.sh/resource-policy") != "keep";
 
     /// <summary>
-    /// Whether it is from HashiCorp's chart, and not from a chart that includes it. As a dependency, that chart can have
-    /// another name.
+    /// Whether it is from HashiCorp's chart, and not from a chart that includes it. As a dependency, that chart can
+    /// have another name.
     /// </summary>
     public bool IsFromChart =>
         Target?["metadata"]?["labels"] is JsonObject labels
@@ -57,7 +57,9 @@ internal sealed record PlannedObject(KubernetesResource Resource, string? Namesp
     public bool Is(ObservedWorkload? workload) =>
         workload is not null && (Kind, Namespace, Name) == ($"{workload.Kind}", workload.Namespace, workload.Name);
 
-    /// <summary>Returns whether Helm would leave an object, or a field of it, that only a failed revision has.</summary>
+    /// <summary>
+    /// Returns whether Helm would leave an object, or a field of it, that only a failed revision has.
+    /// </summary>
     public bool KeepsLeftover(bool isAppliedByServer)
     {
         if (Failed is null || Live is not { } live || Kind == KubernetesResource.Jobs.Kind)

@@ -102,8 +102,8 @@ internal sealed class ReleaseHistory(
     }
 
     /// <summary>
-    /// Marks the newest revision as failed, as Helm does if it can react to its end. Unlike a deleted revision, a failed
-    /// one still shows a rollback which objects Helm can have created.
+    /// Marks the newest revision as failed, as Helm does if it can react to its end. Unlike a deleted revision, a
+    /// failed one still shows a rollback which objects Helm can have created.
     /// </summary>
     public async Task MarkFailedAsync(string reason, CancellationToken cancellationToken)
     {
@@ -113,8 +113,8 @@ internal sealed class ReleaseHistory(
     }
 
     /// <summary>
-    /// Adds a copy of a revision with another manifest, as Helm's plugin mapkubeapis does. That changes no other object.
-    /// Helm then compares its next revision with the copy.
+    /// Adds a copy of a revision with another manifest, as Helm's plugin mapkubeapis does. That changes no other
+    /// object. Helm then compares its next revision with the copy.
     /// </summary>
     public async Task AddCopyAsync(ReleaseRevision original, string manifest, CancellationToken cancellationToken)
     {

@@ -22,7 +22,9 @@ internal sealed class ReleaseHold(ClusterConnection cluster, ObservedWorkload wo
         return cluster.AnnotateAsync(workload, CreateAnnotations(newChange), cancellationToken);
     }
 
-    /// <summary>Marks a revision, which the next write stores, as one to which no rollback returns by default.</summary>
+    /// <summary>
+    /// Marks a revision, which the next write stores, as one to which no rollback returns by default.
+    /// </summary>
     public void MarkIncomplete(long revision) => incompleteRevisions.Add(revision);
 
     public void Unmark(Predicate<long> matches) => incompleteRevisions.RemoveWhere(matches);

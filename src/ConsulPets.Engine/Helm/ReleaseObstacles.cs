@@ -138,7 +138,8 @@ internal sealed class ReleaseObstacles(
     public static bool HasEnded(JsonElement job) =>
         job.Condition("Complete").Text("status") == "True" || job.Condition("Failed").Text("status") == "True";
 
-    // HashiCorp's chart has a hook that deletes the objects of a feature that is turned off. Its role names their kinds.
+    // HashiCorp's chart has a hook that deletes the objects of a feature that is turned off. Its role names their
+    // kinds.
     private bool IsEmptiedByHook(PlannedObject item) =>
         item is { Kind: PlannedObject.DefinitionKind, Original: not null, Target: null, Live: { } live }
         && target.Hooks.Any(hook =>

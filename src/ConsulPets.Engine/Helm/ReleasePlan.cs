@@ -4,7 +4,9 @@ using static System.FormattableString;
 
 namespace ConsulPets.Engine.Helm;
 
-/// <summary>An upgrade or a rollback of a Helm release that has passed its checks, and waits for confirmation.</summary>
+/// <summary>
+/// An upgrade or a rollback of a Helm release that has passed its checks, and waits for confirmation.
+/// </summary>
 internal sealed record ReleasePlan(InstalledRelease Release, ReleaseTarget Target, IReadOnlyList<PlannedObject> Objects)
 {
     private const int MaxNames = 20;
@@ -22,7 +24,9 @@ internal sealed record ReleasePlan(InstalledRelease Release, ReleaseTarget Targe
 
     public ReleaseHistory History => Release.History;
 
-    /// <summary>Whether the plan only completes an interrupted change of the size, after which another one follows.</summary>
+    /// <summary>
+    /// Whether the plan only completes an interrupted change of the size, after which another one follows.
+    /// </summary>
     public bool IsPartial => Servers is { IsPartial: true };
 
     public IReadOnlyList<ConsulPetStep> Steps =>

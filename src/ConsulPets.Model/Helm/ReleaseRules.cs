@@ -69,7 +69,9 @@ internal static partial class ReleaseRules
                 )
             );
 
-    /// <summary>Refuses an upgrade that takes back an image or a size, although its values do not change them.</summary>
+    /// <summary>
+    /// Refuses an upgrade that takes back an image or a size, although its values do not change them.
+    /// </summary>
     /// <param name="before">The servers in the present manifest.</param>
     /// <param name="after">The servers in the new manifest.</param>
     /// <param name="desired">The servers as Kubernetes would store them.</param>
@@ -110,7 +112,9 @@ internal static partial class ReleaseRules
         servers is { ControllerIsCurrent: true, HasOperation: false }
         && pods.All(pod => PetSetHealth.IsUpToDate(servers, pod) is true);
 
-    /// <summary>Returns whether Helm has completed a revision. A failed rollback calls any revision superseded.</summary>
+    /// <summary>
+    /// Returns whether Helm has completed a revision. A failed rollback calls any revision superseded.
+    /// </summary>
     public static bool IsCompleted(string status, string description) =>
         status is "deployed" or "superseded" && !FailurePattern().IsMatch(description);
 

@@ -9,7 +9,9 @@ internal sealed record UpgradeOrder(string? ImageFirstReason, string? Risk)
     public static UpgradeOrder HelmFirst { get; } = new(null, null);
 
     /// <param name="present">The image that runs, and why it rejects the new settings.</param>
-    /// <param name="next">The new image, and why it rejects the present settings. That is null if it accepts them.</param>
+    /// <param name="next">
+    /// The new image, and why it rejects the present settings. That is null if it accepts them.
+    /// </param>
     public static UpgradeOrder Choose((string Image, string Rejection) present, (string Image, string? Rejection) next)
     {
         string problem =

@@ -175,9 +175,9 @@ public abstract class ReleaseCmdlet : ClusterCmdlet
         long revision
     )
     {
-        string result = Invariant(
-            $"{terms.Completed} the Helm release {plan.History.FullName}. Revision {revision} has {plan.Target.Revision.Chart}."
-        );
+        string result =
+            $"{terms.Completed} the Helm release {plan.History.FullName}. "
+            + Invariant($"Revision {revision} has {plan.Target.Revision.Chart}.");
         if (plan.Servers?.Rehearsal is not { } rollout)
         {
             return result;

@@ -57,8 +57,13 @@ public sealed class DefaultChartScenario(ITestOutputHelper output)
         chart.InstallRelease("--set=server.replicas=3");
         string images = $"{ns.Cluster.ConsulImage}, {ns.Cluster.OtherConsulImage}";
 
+        string upgrade = BenchmarkScenario.Run(
+            ns,
+            $"release.ps1 -Namespace {ns.Name} -Chart {ChartMesh.Chart} -Way Release"
+        );
         string result = BenchmarkScenario.Run(ns, $"chart.ps1 -Namespace {ns.Name} -Image {images} -Way Image");
 
+        Assert.Matches("Release +[0-9]", upgrade);
         Assert.Matches(@"Queries +: [1-9]", result);
     }
 }

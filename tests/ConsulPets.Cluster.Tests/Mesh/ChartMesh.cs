@@ -10,7 +10,6 @@ namespace ConsulPets.Cluster.Tests;
 /// </summary>
 internal sealed partial class ChartMesh : IDisposable
 {
-    private static readonly string? Chart = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CHART");
     private static readonly string? Image = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MESH_IMAGE");
 
     private readonly TestNamespace ns;
@@ -36,6 +35,8 @@ internal sealed partial class ChartMesh : IDisposable
             }
         );
     }
+
+    public static string? Chart { get; } = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CHART");
 
     public static string? SkipReason =>
         string.IsNullOrEmpty(Chart) || string.IsNullOrEmpty(Image)

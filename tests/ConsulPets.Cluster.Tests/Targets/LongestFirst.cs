@@ -26,6 +26,7 @@ public sealed class LongestFirst(IMessageSink messages) : RecordingFramework(mes
         nameof(UnnoticedUpdateScenario),
         nameof(DefaultChartScenario),
         nameof(ChartFaultScenario),
+        nameof(ChartUpgradeScenario),
         nameof(FirstElectionScenario),
         nameof(DrainScenario),
         nameof(HealthyInstallationScenario),

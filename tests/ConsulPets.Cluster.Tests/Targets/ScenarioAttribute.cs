@@ -27,6 +27,8 @@ public sealed class ScenarioAttribute : FactAttribute
     /// <summary>Whether it needs HashiCorp's own chart and the programs of consul-k8s.</summary>
     public bool NeedsChart { get; set; }
 
+    public bool NeedsOldChart { get; set; }
+
     public bool NeedsArgoCD { get; set; }
 
     public bool NeedsS3 { get; set; }
@@ -99,6 +101,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
             (nameof(ScenarioAttribute.NeedsPatroni), static () => Patroni.SkipReason),
             (nameof(ScenarioAttribute.NeedsCoreDns), static () => CoreDns.SkipReason),
             (nameof(ScenarioAttribute.NeedsChart), static () => ChartMesh.SkipReason),
+            (nameof(ScenarioAttribute.NeedsOldChart), static () => ChartUpgradeScenario.SkipReason),
         ];
         foreach ((string property, Func<string?> check) in requirements)
         {

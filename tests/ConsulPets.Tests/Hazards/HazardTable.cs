@@ -165,6 +165,7 @@ public static class HazardTable
             "configuration files that Consul rejects",
             static set => set.BreakFiles(),
             new Refused("ServerConfigInvalid", [.. Restarts, Update, Upgrade, Undo, Resize, Suspend]),
+            new Refused("ImageNotUsable", $"{Upgrade} -Force"),
             new Says("1 validate the settings", Protect),
             new Unaffected(
                 "No running server is at stake. If one crashes, the error quotes Consul.",

@@ -82,7 +82,7 @@ internal static class ImageRules
                 workload,
                 ErrorId.ImageNotUsable,
                 message,
-                ("return to the previous image", new Suggestion.Undo())
+                ("return to the previous image", ReleaseAdvice.SuggestRollback(workload))
             );
         }
 
