@@ -83,13 +83,16 @@ internal sealed class ServerFiles
                 return;
             }
 
-            reference["optional"] = true;
             int index = Array.FindIndex(changedFiles, file =>
                 file.Kind == kind && file.Name == $"{reference[nameField]}"
             );
             if (index >= 0)
             {
                 reference[nameField] = GetCopyName(index);
+            }
+            else
+            {
+                reference["optional"] = true;
             }
         }
     }

@@ -62,6 +62,15 @@ internal static class SplitRules
             return ("only one side would encrypt gossip", StagesAdvice);
         }
 
+        if (!present.HasAcls && updated.DeniesByDefault)
+        {
+            return (
+                "it would require a token, which cannot exist until the leader has ACLs too",
+                "First turn ACLs on with \"acl\": { \"default_policy\": \"allow\" } in 'server.extraConfig', "
+                    + "and remove that setting in a second upgrade."
+            );
+        }
+
         bool verifiesNames = present.VerifiesNames || updated.VerifiesNames;
         if (verifiesNames && present.Domain != updated.Domain)
         {
@@ -92,7 +101,11 @@ internal static class SplitRules
             Requires: FindForRpc("verify_incoming") == "true"
         );
         string datacenter = Find("datacenter")?.ToLowerInvariant() ?? "dc1";
-        return new Peer(datacenter, Find("domain")?.TrimEnd('.') ?? "consul", gossip, tls, verifiesNames);
+        return new Peer(datacenter, Find("domain")?.TrimEnd('.') ?? "consul", gossip, tls, verifiesNames)
+        {
+            HasAcls = Find("acl.enabled") == "true",
+            DeniesByDefault = Find("acl.enabled") == "true" && Find("acl.default_policy") == "deny",
+        };
 
         string? FindForRpc(string name) =>
             Find($"tls.internal_rpc.{name}", $"{name}_rpc", $"tls.defaults.{name}", name);
@@ -103,7 +116,12 @@ internal static class SplitRules
                 .FirstOrDefault(static value => value is not null);
     }
 
-    private sealed record Peer(string Datacenter, string Domain, Encryption Gossip, Encryption Tls, bool VerifiesNames);
+    private sealed record Peer(string Datacenter, string Domain, Encryption Gossip, Encryption Tls, bool VerifiesNames)
+    {
+        public bool HasAcls { get; init; }
+
+        public bool DeniesByDefault { get; init; }
+    }
 
     private sealed record Encryption(bool Understands, bool Sends, bool Requires)
     {

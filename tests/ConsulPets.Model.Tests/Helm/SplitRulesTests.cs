@@ -18,6 +18,7 @@ public sealed class SplitRulesTests
     [InlineData(RequiresTls, Open)]
     [InlineData(Open, $"{Open} encrypt=k")]
     [InlineData(Open, "datacenter=west")]
+    [InlineData(Open, $"{Open} acl.enabled=true acl.default_policy=deny")]
     [InlineData($"{RequiresTls} verify_server_hostname=true", $"{RequiresTls} verify_server_hostname=true domain=corp")]
     public void Change_that_only_one_side_would_have_is_refused(string before, string after) =>
         Assert.Equal(ErrorId.ServersWouldSplit, Check(3, after, before, before, before)?.ErrorId);
@@ -27,6 +28,7 @@ public sealed class SplitRulesTests
     [InlineData(AcceptsTls, SendsTls)]
     [InlineData(SendsTls, RequiresTls)]
     [InlineData(Open, AcceptsKey)]
+    [InlineData(Open, $"{Open} acl.enabled=true acl.default_policy=allow")]
     [InlineData(Open, $"{Open} domain=corp")]
     public void Stage_that_both_sides_understand_is_accepted(string before, string after) =>
         Assert.Null(Check(3, after, before, before, before));
