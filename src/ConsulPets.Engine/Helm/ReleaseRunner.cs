@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Engine.Storage;
 using ConsulPets.Helm;
 using ConsulPets.Manifests;
 using ConsulPets.Operations;
@@ -157,7 +158,7 @@ internal sealed class ReleaseRunner(
         {
             IsHeld = workload is { ReleaseChange.IsHeld: true },
             Strategy = workload.ReleaseChange?.Strategy,
-            ChangesVolumes = servers.VolumeUpdater is not null,
+            ChangesVolumes = servers.VolumeSize is not null,
             Replicas = servers.Object.Result!.Value.Count("spec", "replicas"),
             Image = servers.Image,
         };
@@ -210,9 +211,10 @@ internal sealed class ReleaseRunner(
             await RunAsync(resize, cancellationToken);
         }
 
-        if (servers.VolumeUpdater is { } updater)
+        if (servers.VolumeSize is { } size)
         {
             // A resize changes which volumes exist.
+            var updater = new StorageUpdater(cluster, workload, size, null);
             VolumeChange volumes = servers.Resize is null
                 ? servers.Volumes!
                 : await VolumeChange.PrepareAsync(updater, preparer, workload, null, cancellationToken);

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ConsulPets.Engine.Operations;
-using ConsulPets.Engine.Storage;
 using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Helm;
@@ -24,7 +23,7 @@ internal sealed record ServerPlan(
     public PreparedRollout? Resize { get; init; }
 
     /// <summary>Null if the volumes keep their size.</summary>
-    public StorageUpdater? VolumeUpdater { get; init; }
+    public string? VolumeSize { get; init; }
 
     /// <summary>Null also if the volumes are replaced, and only the resize makes that possible.</summary>
     public VolumeChange? Volumes { get; init; }
@@ -136,9 +135,7 @@ internal sealed record ServerPlan(
         string? replacement = Volumes is null
             ? "After the resize, each server restarts with an empty volume, one at a time."
             : Volumes.Replacement;
-        return VolumeUpdater is null
-            ? null
-            : $"The volumes grow to {ServerVolumes.Describe(Object.Target!)}. {replacement}".TrimEnd();
+        return VolumeSize is null ? null : $"The volumes grow to {VolumeSize}. {replacement}".TrimEnd();
     }
 
     // 'consul validate' does not open the files that settings name, so no trial shows this.

@@ -165,18 +165,19 @@ internal sealed class ServerPlanner(
             return plan;
         }
 
+        size ??= ServerVolumes.FindSize(JsonObject.Create(plan.Object.Live!.Value)!);
         var updater = new StorageUpdater(cluster, workload, size, null);
         try
         {
             var preparer = new RolloutPreparer(cluster, Force);
             VolumeChange change = await VolumeChange.PrepareAsync(updater, preparer, workload, null, cancellationToken);
-            return change.Plan.IsDone ? plan : plan with { VolumeUpdater = updater, Volumes = change };
+            return change.Plan.IsDone ? plan : plan with { VolumeSize = size, Volumes = change };
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId == ErrorId.QuorumWouldBeLost && plan.Resize is { Operation.Replicas: >= 3 })
         {
             // The servers that the resize adds keep the data while a volume is replaced.
-            return plan with { VolumeUpdater = updater };
+            return plan with { VolumeSize = size };
         }
     }
 

@@ -26,7 +26,7 @@ internal static class ServerVolumes
         return storageClass is null ? $"{FindSize(set)}" : $"{FindSize(set)} of the StorageClass '{storageClass}'";
     }
 
-    private static string? FindSize(JsonObject set) => FindRequests(set)?["storage"]?.ToString();
+    public static string? FindSize(JsonObject set) => FindRequests(set)?["storage"]?.ToString();
 
     private static JsonObject? FindRequests(JsonObject set) =>
         set.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests") is [var requests, ..] ? requests : null;
