@@ -42,10 +42,14 @@ internal sealed class ServerPlanner(
 
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
         bool isRolledOut = ReleaseRules.IsRolledOut(workload, pods);
+        ReleaseRules.CheckSize(workload, desired.Replicas)?.Throw(workload.FullName);
+
+        // Before the first election, there is no Raft configuration to resize, and only a start reads the new size.
+        bool isEmpty = !pods.Any(static pod => pod.Ready) && await IsEmptyAsync(cancellationToken);
         var request = new OperationRequest
         {
             Kind = target.RollbackTo is null ? OperationKind.Update : OperationKind.Undo,
-            InPlace = true,
+            InPlace = !isEmpty,
 
             // A server that the previous change has harmed needs its correction first.
             UnhealthyFirst = target.RollbackTo is not null || servers.ChangesTemplate,
@@ -53,7 +57,7 @@ internal sealed class ServerPlanner(
         var files = new ServerFiles(workload, result, objects);
         var plan = new ServerPlan(workload, servers, files, request)
         {
-            Resize = await PrepareResizeAsync(desired.Replicas, isRolledOut, cancellationToken),
+            Resize = isEmpty ? null : await PrepareResizeAsync(desired.Replicas, isRolledOut, cancellationToken),
             NeedsHold = !hasOwnStrategy,
         };
         plan = await AddVolumesAsync(plan, ServerVolumes.FindLargerSize(live, manifest), cancellationToken);
@@ -108,6 +112,13 @@ internal sealed class ServerPlanner(
             WorkloadReader.ParseWorkload(JsonSerializer.SerializeToElement(manifest), workload.Kind);
     }
 
+    private async Task<bool> IsEmptyAsync(CancellationToken cancellationToken)
+    {
+        var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, options, cancellationToken);
+        return DataEvidence.IsEmpty(set, workload.Operation?.EmptyAt);
+    }
+
     private void CheckSplit(PreparedRollout rollout, ServerFiles files)
     {
         if (Force || rollout.Observation.Set.Consul?.Leader is null)
@@ -133,16 +144,6 @@ internal sealed class ServerPlanner(
     {
         bool isResizing = workload.Operation is { Kind: OperationKind.Resize };
         if (workload.Kind != PetSetKind.StatefulSet || (replicas == workload.Replicas && !isResizing))
-        {
-            return null;
-        }
-
-        ReleaseRules.CheckSize(workload, replicas)?.Throw(workload.FullName);
-
-        // Before the first election, there is no Raft configuration to change.
-        var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, options, cancellationToken);
-        if (DataEvidence.IsEmpty(set, emptyAt: null))
         {
             return null;
         }

@@ -58,7 +58,7 @@ internal static partial class ReleaseRules
             );
 
     public static PlanRefusal? CheckSize(ObservedWorkload servers, int replicas) =>
-        replicas > 0
+        replicas > 0 || servers.Kind != PetSetKind.StatefulSet
             ? null
             : new PlanRefusal(
                 ErrorId.ReplicasInvalid,
