@@ -26,6 +26,7 @@ internal sealed class ReleaseRunner(
     private readonly ServerPlan servers = plan.Servers!;
     private ObservedWorkload workload = plan.Servers!.Workload;
     private bool hasChangedServers;
+    private DateTimeOffset? emptyAt;
 
     /// <summary>Returns the runner for an operation, which shows its progress.</summary>
     public required Func<PreparedRollout, OperationRunner> CreateRunner { get; init; }
@@ -226,6 +227,12 @@ internal sealed class ReleaseRunner(
 
     private async Task RunHelmAsync(ReleaseHold hold, CancellationToken cancellationToken)
     {
+        if (servers.IsEmpty)
+        {
+            emptyAt = await ServerPlanner.FindEmptyTimeAsync(cluster, workload, cancellationToken)
+                ?? throw plan.History.CreateChangedError();
+        }
+
         await hold.GiveUpFieldsAsync(cancellationToken);
         if (servers.NeedsHold)
         {
@@ -296,7 +303,7 @@ internal sealed class ReleaseRunner(
             return;
         }
 
-        OperationRequest request = servers.Request with { RunId = Guid.NewGuid().ToString("n") };
+        OperationRequest request = servers.Request with { RunId = Guid.NewGuid().ToString("n"), EmptyAt = emptyAt };
         PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
             workload,
             change,

@@ -31,6 +31,9 @@ internal sealed record ServerPlan(
     /// <summary>Whether the command must hold the servers, because the new manifest does not.</summary>
     public bool NeedsHold { get; init; }
 
+    /// <summary>Whether the servers have never had a leader, so that Helm itself can change their number.</summary>
+    public bool IsEmpty { get; init; }
+
     /// <summary>Whether an earlier Helm has written everything already, so that the rollout need not wait.</summary>
     public bool RollsOutFirst { get; init; }
 

@@ -45,7 +45,9 @@ internal sealed class ServerPlanner(
         ReleaseRules.CheckSize(workload, desired.Replicas)?.Throw(workload.FullName);
 
         // Before the first election, there is no Raft configuration to resize, and only a start reads the new size.
-        bool isEmpty = !pods.Any(static pod => pod.Ready) && await IsEmptyAsync(cancellationToken);
+        bool isEmpty =
+            !pods.Any(static pod => pod.Ready)
+            && await FindEmptyTimeAsync(cluster, workload, cancellationToken) is not null;
         var request = new OperationRequest
         {
             Kind = target.RollbackTo is null ? OperationKind.Update : OperationKind.Undo,
@@ -59,6 +61,7 @@ internal sealed class ServerPlanner(
         {
             Resize = isEmpty ? null : await PrepareResizeAsync(desired.Replicas, isRolledOut, cancellationToken),
             NeedsHold = !hasOwnStrategy,
+            IsEmpty = isEmpty,
         };
         plan = await AddVolumesAsync(plan, ServerVolumes.FindLargerSize(live, manifest), cancellationToken);
 
@@ -95,6 +98,18 @@ internal sealed class ServerPlanner(
         };
     }
 
+    /// <summary>Returns when the servers were seen without any data. Null if they can have some.</summary>
+    public static async Task<DateTimeOffset?> FindEmptyTimeAsync(
+        ClusterConnection cluster,
+        ObservedWorkload servers,
+        CancellationToken cancellationToken
+    )
+    {
+        var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(servers, options, cancellationToken);
+        return DataEvidence.IsEmpty(set, set.Workload.Operation?.EmptyAt) ? set.ObservedAt : null;
+    }
+
     // Values that stay the same must not take back what a command for pet sets has changed.
     private void CheckDrift(PlannedObject servers, ObservedWorkload desired)
     {
@@ -110,13 +125,6 @@ internal sealed class ServerPlanner(
 
         ObservedWorkload Parse(JsonObject manifest) =>
             WorkloadReader.ParseWorkload(JsonSerializer.SerializeToElement(manifest), workload.Kind);
-    }
-
-    private async Task<bool> IsEmptyAsync(CancellationToken cancellationToken)
-    {
-        var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, options, cancellationToken);
-        return DataEvidence.IsEmpty(set, workload.Operation?.EmptyAt);
     }
 
     private void CheckSplit(PreparedRollout rollout, ServerFiles files)

@@ -50,6 +50,11 @@ internal sealed record OperationRequest
     /// <summary>Whether the servers keep their Pods wherever that is possible.</summary>
     public bool InPlace { get; init; }
 
+    /// <summary>
+    /// When the command has seen the set without data, before Helm removed some of its Pods. Null if it has not.
+    /// </summary>
+    public DateTimeOffset? EmptyAt { get; init; }
+
     public VolumePolicy Volumes { get; init; }
 
     /// <summary>The servers to restart or reset, in this order. Null or empty for all.</summary>

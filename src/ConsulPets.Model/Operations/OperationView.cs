@@ -92,7 +92,8 @@ internal sealed class OperationView
         && Quorum is not { HealthyVoters: > 1 };
 
     /// <summary>Whether a rollout needs no leader, because there is evidence that no server has data.</summary>
-    public bool IsEmptySet => CanPrecedeElection && DataEvidence.IsEmpty(Set, Observation.State?.EmptyAt);
+    public bool IsEmptySet =>
+        CanPrecedeElection && DataEvidence.IsEmpty(Set, Observation.State?.EmptyAt ?? Operation.EmptyAt);
 
     /// <summary>
     /// Whether the set is empty, or was empty a short time ago and has shown no data since. A server cannot report
