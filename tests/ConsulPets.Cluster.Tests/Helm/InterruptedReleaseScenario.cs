@@ -154,7 +154,7 @@ public sealed class InterruptedReleaseScenario(ITestOutputHelper output)
         Assert.Equal("WaitTimedOut", release.Shell.Run(Command).ErrorId);
 
         release.Shell.Ok("Undo-ConsulRelease");
-        Assert.Empty(release.Api.Names("deployments"));
+        Assert.Empty(new Kubectl(release.Namespace).Run("get deployments --output name").Trim());
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]

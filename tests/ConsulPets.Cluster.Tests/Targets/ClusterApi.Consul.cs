@@ -52,8 +52,8 @@ public sealed partial class ClusterApi
     }
 
     /// <summary>
-    /// Sends one request to the agent of a Pod, and returns the response, or null if the request fails or takes too
-    /// long.
+    /// Sends one request to the agent of a Pod, and returns the response, or null if it is empty, or if the request fails
+    /// or takes too long.
     /// </summary>
     public JsonElement? TrySendToConsul(
         HttpMethod method,
@@ -67,7 +67,7 @@ public sealed partial class ClusterApi
         try
         {
             (int code, string text) = SendToConsul(method, pod, path, body, cancellationToken: timeoutSource.Token);
-            return code == 200 ? JsonDocument.Parse(text).RootElement : null;
+            return code == 200 && text.Length > 0 ? JsonDocument.Parse(text).RootElement : null;
         }
         catch (Exception exception)
             when (exception is HttpRequestException or OperationCanceledException

@@ -28,7 +28,8 @@ public sealed class HabitTests : FakeShellTest
                 [
                     .. cmdlet.Parameters.Values.SelectMany(static item => item.Aliases.Append(item.Name)),
                 ];
-                Assert.True(names.Contains("PetSet") || cmdlet.Name == "Get-ConsulSnapshotKey", cmdlet.Name);
+                bool takesNoSet = cmdlet.Name == "Get-ConsulSnapshotKey" || cmdlet.Noun == "ConsulRelease";
+                Assert.True(names.Contains("PetSet") || takesNoSet, cmdlet.Name);
             }
         );
 
