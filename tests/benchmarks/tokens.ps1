@@ -27,7 +27,7 @@ function Send-Batch([string] $Path, [hashtable[]] $Body) {
 
 $null = kubectl @kubectl create namespace $set.Namespace
 try {
-    $null = New-ConsulPetSet consul @set -Image $Image -Acl -Resources @{ limits = @{ memory = '4Gi' }; requests = @{ memory = '100Mi' } } -Wait 6>$null
+    $null = New-ConsulPetSet consul @set -Image $Image -Insecure -Acl -Resources @{ limits = @{ memory = '4Gi' }; requests = @{ memory = '100Mi' } } -Wait 6>$null
     $leader = Get-ConsulPet @set | Where-Object RaftRole -EQ Leader
     $token = kubectl @kubectl get secret consul-token --output 'go-template={{.data.token | base64decode}}'
     $http.BaseAddress = "http://$($leader.PodIP):8500"

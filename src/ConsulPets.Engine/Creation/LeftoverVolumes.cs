@@ -15,6 +15,9 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
     /// <summary>Whether the Secret of the earlier set, and not the user, decides if the servers get ACLs.</summary>
     public bool InheritsAcls { get; init; }
 
+    /// <inheritdoc cref="SpecifiedSettings.InheritsNoProtection"/>
+    public bool InheritsNoProtection { get; init; }
+
     /// <summary>Returns the names of the volumes, and of those that Kubernetes is deleting.</summary>
     /// <exception cref="ConsulPetsException">
     /// LeftoverVolumes if the user did not decide what happens to them, VolumesInUse, and others.
@@ -114,8 +117,10 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
         }
         else if (InheritsAcls && !isRunning)
         {
+            // A switch such as -Tls says nothing about the earlier set.
+            PetSetSecurity inherited = InheritsNoProtection ? default : specification.Security;
             DefaultProtections
-                .CheckInheritedAcls(specification.Name, specification.Security, dataVersions?.HasAcls)
+                .CheckInheritedAcls(specification.Name, inherited, dataVersions?.HasAcls)
                 ?.Throw($"{specification.Namespace}/{specification.Name}");
         }
 

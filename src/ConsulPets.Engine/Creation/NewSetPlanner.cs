@@ -23,7 +23,11 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
         IReadOnlyList<string> claimTemplates = manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume];
         bool hasAclChoice = manifest is not null || parameters.ChoosesProtections || parameters.Acl is not null;
         bool hasOwnAcls = NewServerConfiguration.EnablesAcls(specification.ServerConfigJson);
-        var volumes = new LeftoverVolumes(cluster, specification) { InheritsAcls = !hasAclChoice && !hasOwnAcls };
+        var volumes = new LeftoverVolumes(cluster, specification)
+        {
+            InheritsAcls = !hasAclChoice && !hasOwnAcls,
+            InheritsNoProtection = existingSet is null && parameters.InheritsNoProtection,
+        };
         IReadOnlyList<string> leftoverClaims = [];
         IReadOnlyList<string> deletingClaims = [];
         if (existingSet is null || options.AdoptVolumes)

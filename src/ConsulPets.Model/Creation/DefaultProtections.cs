@@ -18,7 +18,8 @@ internal static class DefaultProtections
                     + "servers. With newly generated secrets, it could not join them.",
                 "If the other servers are open, add -Insecure. If they are secured, add these parameters, and replace "
                     + "NAME with the name of their pet set: -GossipKeySecret NAME-server-secrets -CASecret NAME-ca "
-                    + "-PrimaryTokenSecret NAME-token. If they do not exist yet, add -Secure.",
+                    + "-PrimaryTokenSecret NAME-token. If they have only some protections, add -Insecure and the "
+                    + "parameters for those protections. If they do not exist yet, add -Secure.",
                 setName
             );
         }
@@ -56,7 +57,6 @@ internal static class DefaultProtections
         };
     }
 
-    // A command that names one protection gets only those that it names, but turning one off keeps the others.
     private static string DescribeChoice(PetSetSecurity security)
     {
         const string WithoutAcls =
@@ -67,13 +67,6 @@ internal static class DefaultProtections
         }
 
         // The command adds no tokens to an existing Secret.
-        if (!security.Acl)
-        {
-            return WithoutAcls;
-        }
-
-        string? gossip = security.GossipEncryption ? "-GossipEncryption " : null;
-        string? tls = security.Tls ? "-Tls " : null;
-        return $"To start the servers with ACLs, add {gossip}{tls}-Acl. {WithoutAcls}";
+        return security.Acl ? $"To start the servers with ACLs, add -Acl. {WithoutAcls}" : WithoutAcls;
     }
 }

@@ -24,10 +24,13 @@ internal sealed record SpecifiedSettings
     public bool? Acl { get; init; }
 
     /// <summary>
-    /// Whether the user chose the protections, so that a new set gets only those that are true. Otherwise, it gets the
-    /// default ones, except for those that are false.
+    /// Whether the user decided about each protection, so that a new set gets only those that are true. Otherwise, it
+    /// gets the default for each protection that is null.
     /// </summary>
     public bool ChoosesProtections { get; init; }
+
+    /// <summary>Whether the defaults have no protection, because the earlier set left no Secret with one.</summary>
+    public bool InheritsNoProtection { get; init; }
 
     public CredentialReference? License { get; init; }
 

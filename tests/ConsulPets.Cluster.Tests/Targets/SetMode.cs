@@ -29,13 +29,13 @@ public static class SetMode
         shell.Set(
             "PSDefaultParameterValues",
             hasPlainGossip
-                ? new DefaultParameterDictionary { ["New-ConsulPetSet:Tls"] = true, ["New-ConsulPetSet:Acl"] = true }
+                ? new DefaultParameterDictionary { ["New-ConsulPetSet:GossipEncryption"] = false }
                 : new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = true }
         );
     }
 
     /// <summary>
-    /// Makes New-ConsulPetSet create open sets. Unlike -Insecure, this default still lets a command name protections.
+    /// Makes New-ConsulPetSet create open sets. Unlike -Insecure, this default still lets a command add -Secure.
     /// </summary>
     public static void AllowUnsecuredSets(Shell shell) =>
         shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = false });

@@ -43,8 +43,8 @@ public sealed class CopiedSetTests : FakeShellTest
     [Fact]
     public void Copy_with_the_CA_of_the_user_needs_its_key()
     {
-        Shell.Ok("New-ConsulPetSet right @kube -Tls; New-ConsulPetSet wrong @kube -Tls");
-        Shell.Ok($"New-ConsulPetSet first @kube -Tls {CAOf("right")}");
+        Shell.Ok("New-ConsulPetSet right @kube -Insecure -Tls; New-ConsulPetSet wrong @kube -Insecure -Tls");
+        Shell.Ok($"New-ConsulPetSet first @kube -Insecure -Tls {CAOf("right")}");
         Assert.Contains("-CAKey", string.Concat(Shell.Ok($"{Copy} -WhatIf").Warnings), StringComparison.Ordinal);
         Assert.Equal("SecretsDiffer", Shell.Run($"{Copy} {CAOf("wrong")}").ErrorId);
         Shell.Ok($"{Copy} {CAOf("right")}");

@@ -19,8 +19,12 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("-ServerConfig @{ acl = @{ default_policy = 'allow' } }", "gossip tls")]
     [InlineData("-Insecure", "")]
     [InlineData("-Secure:$false", "")]
-    [InlineData("-Tls", "tls")]
-    [InlineData("-GossipEncryption -Acl", "gossip acl")]
+    [InlineData("-Tls", "gossip tls acl agents")]
+    [InlineData("-GossipEncryption", "gossip tls acl agents")]
+    [InlineData("-Acl", "gossip tls acl agents")]
+    [InlineData("-Acl -Tls:$false", "gossip acl")]
+    [InlineData("-Insecure -Tls", "tls")]
+    [InlineData("-Insecure -GossipEncryption -Acl", "gossip acl")]
     [InlineData("-Acl:$false", "gossip tls")]
     [InlineData("-Insecure -ServerConfig @{ retry_join = @('consul') }", "")]
     public void New_set_is_secured_unless_the_user_chooses_its_protections(string parameters, string expected)
@@ -34,6 +38,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [InlineData("Insecure = 'yes'", "")]
     [InlineData("Secure = 'false'", "")]
     [InlineData("Secure = ''", "gossip tls acl agents")]
+    [InlineData("Tls = 'yes'", "gossip tls acl agents")]
     public void Row_chooses_the_protections(string cell, string expected)
     {
         Shell.Ok($"[pscustomobject]@{{ Name = 'other'; {cell} }} | New-ConsulPetSet @kube");
@@ -43,8 +48,8 @@ public sealed class DefaultSecurityTests : FakeShellTest
 
     [Theory]
     [InlineData("-Insecure -Secure", "InvalidArgument")]
-    [InlineData("-Insecure -CASecret consul-ca", "InvalidArgument")]
-    [InlineData("-Insecure -CACertificate ca.pem -CAKey ca.key", "InvalidArgument")]
+    [InlineData("-Tls:$false -CACertificate ca.pem -CAKey ca.key", "InvalidArgument")]
+    [InlineData("-ServerConfig @{ retry_join = @('consul') } -Tls", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join = @('consul') }", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join = @('other.east.svc') } -Tls:$false", "PrimarySecretsRequired")]
     [InlineData("-ServerConfig @{ retry_join = @('other-0.other.east.svc') }", "PrimarySecretsRequired")]
@@ -54,6 +59,27 @@ public sealed class DefaultSecurityTests : FakeShellTest
     {
         Assert.Equal(errorId, Shell.Run($"New-ConsulPetSet other {parameters} @kube").ErrorId);
         Assert.Empty(Server.Writes);
+    }
+
+    [Theory]
+    [InlineData("-CASecret first-ca", "gossip tls acl agents")]
+    [InlineData("-GossipKeySecret first-server-secrets", "gossip tls acl agents")]
+    [InlineData("-Insecure -CASecret first-ca -ServerConfig @{ retry_join = @('first') }", "tls")]
+    public void Secret_changes_only_its_own_protection(string parameters, string expected)
+    {
+        Shell.Ok($"New-ConsulPetSet first @kube; New-ConsulPetSet other {parameters} @kube");
+
+        Assert.Equal(expected, ReadProtections("other"));
+    }
+
+    [Fact]
+    public void Switch_adds_no_other_protection_to_an_existing_set()
+    {
+        Shell.Ok("New-ConsulPetSet other -Insecure -Tls @kube");
+
+        Shell.Ok("New-ConsulPetSet other -Tls @kube");
+
+        Assert.Equal("tls", ReadProtections("other"));
     }
 
     [Fact]
@@ -66,7 +92,7 @@ public sealed class DefaultSecurityTests : FakeShellTest
 
     [Theory]
     [InlineData("-Insecure", "-ServerConfig @{ retry_join = @('consul'); cert_file = '/own/tls.crt' }", "")]
-    [InlineData("-Tls", "", "tls")]
+    [InlineData("-Insecure -Tls", "", "tls")]
     [InlineData("-ServerConfig @{ auto_encrypt = $null }", "", "gossip tls acl")]
     [InlineData("", "", "gossip tls acl agents")]
     public void Creation_that_continues_keeps_its_protections(string firstChoice, string parameters, string expected)
@@ -79,8 +105,8 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("-GossipEncryption", "gossip")]
-    [InlineData("-Tls -Acl", "tls acl agents")]
+    [InlineData("-Insecure -GossipEncryption", "gossip")]
+    [InlineData("-Insecure -Tls -Acl", "tls acl agents")]
     [InlineData("-Secure", "gossip tls acl agents")]
     public void Adopted_volumes_keep_the_protections_of_the_earlier_set(string earlierChoice, string expected)
     {
@@ -96,13 +122,17 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     // The fake cluster runs no Pod that could read a volume.
-    [Fact]
-    public void Unread_volumes_without_a_Secret_are_not_opened()
+    [Theory]
+    [InlineData("")]
+    [InlineData("-Tls")]
+    public void Unread_volumes_without_a_Secret_are_not_opened(string protection)
     {
         Set.RecreatesPods = false;
         RemoveServers();
 
-        ShellResult result = Shell.Run("New-ConsulPetSet consul -Image consul:1.22.7 -AdoptVolumes -Force @kube");
+        ShellResult result = Shell.Run(
+            $"New-ConsulPetSet consul -Image consul:1.22.7 -AdoptVolumes {protection} -Force @kube"
+        );
 
         Assert.Equal("LeftoverVolumes", result.ErrorId);
     }
@@ -120,8 +150,9 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("-Secure", "-GossipEncryption -Tls -Acl", "gossip tls acl agents")]
-    [InlineData("-GossipEncryption -Tls", "-Acl:$false", "gossip tls")]
+    [InlineData("-Secure", "-Acl", "gossip tls acl agents")]
+    [InlineData("-Secure", "-Tls", "gossip tls acl agents")]
+    [InlineData("-Insecure -GossipEncryption -Tls", "-Acl:$false", "gossip tls")]
     [InlineData("-Secure", "-Acl:$false", "gossip tls")]
     public void Suggested_choice_of_ACLs_keeps_the_other_protections(string earlier, string choice, string expected)
     {

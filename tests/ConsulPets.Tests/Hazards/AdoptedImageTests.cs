@@ -3,7 +3,7 @@ namespace ConsulPets.Tests.Hazards;
 /// <summary>The image with which a new set starts on the volumes of an earlier one.</summary>
 public sealed class AdoptedImageTests : IAsyncLifetime
 {
-    private const string Adopt = "New-ConsulPetSet consul -Tls -GossipEncryption -AdoptVolumes @kube";
+    private const string Adopt = "New-ConsulPetSet consul -Acl:$false -Tls -GossipEncryption -AdoptVolumes @kube";
 
     private HazardSet set = null!;
 

@@ -136,7 +136,7 @@ public sealed class HazardSet : IAsyncDisposable
     {
         const string SharedParameters =
             "-GossipKeySecret consul-server-secrets -CASecret consul-ca -ServerConfig @{ retry_join = @('consul') }";
-        Shell.Ok($"New-ConsulPetSet green @kube -Image {Image} -Replicas 2 -Force {SharedParameters}");
+        Shell.Ok($"New-ConsulPetSet green @kube -Image {Image} -Replicas 2 -Force -Insecure {SharedParameters}");
         for (int ordinal = 0; ordinal < 2; ordinal++)
         {
             (string name, string address) = ($"green-{ordinal}", $"10.244.3.{ordinal}");
@@ -310,7 +310,7 @@ public sealed class HazardSet : IAsyncDisposable
         Set.RecreatesPods = false;
         Set.Cluster.Remove(Namespace, "statefulsets", "consul");
         Shell.Ok(
-            $"New-ConsulPetSet consul @kube -Image {Image} -Tls -GossipEncryption -StorageClass standard "
+            $"New-ConsulPetSet consul @kube -Image {Image} -Acl:$false -StorageClass standard "
                 + "-Annotation @{ team = 'old' }"
         );
         AddRevision();

@@ -21,7 +21,7 @@ public static class HazardTable
     private const string Resume = "Resume-ConsulPetSet consul";
     private const string Protect = "Protect-ConsulPetSet consul -Acl";
     private const string Repair = "Repair-ConsulQuorum consul";
-    private const string Adopt = "New-ConsulPetSet consul -Tls -GossipEncryption -AdoptVolumes";
+    private const string Adopt = "New-ConsulPetSet consul -Acl:$false -Tls -GossipEncryption -AdoptVolumes";
     private const string Remove = "Remove-ConsulPetSet consul";
     private const string RotateCA = "Update-ConsulCA consul";
     private const string RotateKey = "Update-ConsulGossipKey consul";

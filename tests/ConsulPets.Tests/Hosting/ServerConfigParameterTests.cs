@@ -111,7 +111,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ ACL = @{ token_ttl = '60s' } }")]
     public void Block_in_another_form_keeps_the_other_settings(string value)
     {
-        Shell.Ok($"New-ConsulPetSet other -Acl -ServerConfig {value} @kube -WhatIf");
+        Shell.Ok($"New-ConsulPetSet other -Insecure -Acl -ServerConfig {value} @kube -WhatIf");
 
         Assert.Matches(
             "default_policy[^}]*token_ttl",
@@ -125,13 +125,13 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ ports = @{ serf_lan = 9301 } }", "ports.serf_lan")]
     [InlineData("@{ ports = @{ dns = 8500 } } -Insecure", "ports.dns")]
     [InlineData("@{ ports = @{ serf_wan = 8502; grpc = 8502 } }", "ports.serf_wan")]
-    [InlineData("@{ ports = @{ https = $null } } -Tls", "ports.https")]
-    [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Tls", "ports.https")]
+    [InlineData("@{ ports = @{ https = $null } } -Insecure -Tls", "ports.https")]
+    [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Insecure -Tls", "ports.https")]
     [InlineData("@{ client_addr = '127.0.0.1' }", "client_addr")]
     [InlineData("@{ client_addr = $null }", "client_addr")]
     [InlineData("@{ addresses = @{ dns = '10.0.0.1' } }", "addresses.dns")]
-    [InlineData("@{ verify_incoming = $true } -Tls", "verify_incoming")]
-    [InlineData("@{ cert_file = '/etc/consul.d/server.pem' } -Tls", "cert_file")]
+    [InlineData("@{ verify_incoming = $true } -Insecure -Tls", "verify_incoming")]
+    [InlineData("@{ cert_file = '/etc/consul.d/server.pem' } -Insecure -Tls", "cert_file")]
     public void Settings_that_the_set_controls_are_refused(string value, string setting)
     {
         ShellResult result = Shell.Run($"New-ConsulPetSet other -ServerConfig {value} @kube");
@@ -153,7 +153,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     )]
     [InlineData("@{ client_addr = '127.0.0.1'; addresses = @{ http = '0.0.0.0' } } -Insecure", 0)]
     [InlineData("@{ ports = @{ http = 8500 }; verify_outgoing = $false; acl = @{ enabled = $false } } -Secure", 0)]
-    [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Tls", 0)]
+    [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Insecure -Tls", 0)]
     [InlineData(
         "@{ server = $false; data_dir = '/opt/consul'; bind_addr = '10.0.0.1'; advertise_addr = '10.0.0.1' }",
         4

@@ -44,7 +44,7 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
         using var session = new WarmSession();
         string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
         string image = await SandboxRows.GetConsulImageAsync(sandbox);
-        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Replicas 1 -Acl -Wait");
+        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Replicas 1 -Insecure -Acl -Wait");
         object podIP = session.Run($"(Get-ConsulPet {connection}).PodIP").Objects[0];
         consul.BaseAddress = new Uri($"http://{podIP}:8500/v1/");
         JsonElement secret = await sandbox.GetAsync("/api/v1/namespaces/default/secrets/consul-token");

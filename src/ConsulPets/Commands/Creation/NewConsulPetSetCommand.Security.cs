@@ -79,29 +79,22 @@ public sealed partial class NewConsulPetSetCommand
     {
         bool? secure = ReadSwitch(Secure, nameof(Secure));
         bool isSecure = secure is true;
+        bool isInsecure = ReadSwitch(Insecure, nameof(Insecure)) is true;
+        if (isSecure && isInsecure)
+        {
+            throw ErrorRecords.InvalidArgument(
+                "-Secure and -Insecure cannot be used together.",
+                "Omit one of them.",
+                Name
+            );
+        }
+
         bool? gossip = ReadSwitch(GossipEncryption, nameof(GossipEncryption), isSecure || GossipKeySecret is not null);
         bool? tls = ReadSwitch(Tls, nameof(Tls), isSecure || CASecret is not null);
         bool? acl = ReadSwitch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null);
-        bool namesProtection = gossip is true || tls is true || acl is true;
-        if (ReadSwitch(Insecure, nameof(Insecure)) is true)
-        {
-            if (namesProtection)
-            {
-                throw ErrorRecords.InvalidArgument(
-                    "-Insecure cannot be used together with gossip encryption, TLS, or ACLs.",
-                    "Omit -Insecure. The set then gets only the protections that you specify.",
-                    Name
-                );
-            }
-
-            (gossip, tls, acl) = (false, false, false);
-        }
-
-        bool turnsAllOff = gossip is false && tls is false && acl is false;
-        bool choosesProtections = namesProtection || turnsAllOff || secure is false;
         if (CACertificate is not null)
         {
-            tls ??= !choosesProtections;
+            tls ??= true;
             if (tls is false)
             {
                 throw ErrorRecords.InvalidArgument(
@@ -112,12 +105,20 @@ public sealed partial class NewConsulPetSetCommand
             }
         }
 
+        if (isInsecure)
+        {
+            gossip ??= false;
+            tls ??= false;
+            acl ??= false;
+        }
+
+        bool specifiesAll = gossip is not null && tls is not null && acl is not null;
         return new SpecifiedSettings
         {
             GossipEncryption = gossip,
             Tls = tls,
             Acl = acl,
-            ChoosesProtections = choosesProtections,
+            ChoosesProtections = specifiesAll || secure is false,
         };
     }
 }

@@ -213,6 +213,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             var reader = new ProtectionReader(cluster, specification);
             PetSetSecurity defaults = await reader.ReadDefaultAsync(AdoptVolumes, StopToken);
             specification = specification with { Security = settings.ApplyTo(defaults) };
+            settings = settings with { InheritsNoProtection = !defaults.HasAnyFeature };
         }
 
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
