@@ -25,9 +25,30 @@ internal sealed partial class AgentConnection
             return credentials is null ? null : await credentials.GetTokenAsync(cancellationToken);
         }
 
-        bool isNeeded = PodThatNeedsAcls is not { } pod || await HasAclsAsync(pod, cancellationToken);
-        return isNeeded ? token : null;
+        if (PodThatNeedsAcls is not { } pod)
+        {
+            return token;
+        }
+
+        if (!await HasAclsAsync(pod, cancellationToken))
+        {
+            return null;
+        }
+
+        return token.Length > 0 ? token : throw CreateEmptyTokenError();
     }
+
+    private ConsulPetsException CreateEmptyTokenError() =>
+        new(
+            ErrorId.TokenRequired,
+            $"Consul on '{name}' has ACLs, but the token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE is empty.",
+            "In a pipeline, check the name of the secret. To use the management token of the pet set, remove the "
+                + "variable, for example with: Remove-Item Env:CONSUL_HTTP_TOKEN",
+            name
+        )
+        {
+            EndsCommand = true,
+        };
 
     private async Task<bool> HasAclsAsync(ObservedPod pod, CancellationToken cancellationToken)
     {

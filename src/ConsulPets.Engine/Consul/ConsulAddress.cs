@@ -14,7 +14,7 @@ internal sealed record ConsulAddress
     public ConsulTls Tls { get; init; } = ConsulTls.None;
 
     public static bool HasTokenInEnvironment =>
-        (ConsulEnvironment.GetToken() ?? ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE")) is not null;
+        ConsulEnvironment.GetToken() is not null || ConsulEnvironment.IsSet("CONSUL_HTTP_TOKEN_FILE");
 
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
@@ -32,11 +32,17 @@ internal sealed record ConsulAddress
         return address is not null && Split(address) == Split(ownAddress);
     }
 
+    /// <summary>Returns the user's token. Empty if the variables have none, and null if they are not set.</summary>
     public static string? TokenFromEnvironment()
     {
         string? file = ConsulEnvironment.GetPath("CONSUL_HTTP_TOKEN_FILE");
         string? tokenInFile = file is null ? null : ReadToken(file);
-        return string.IsNullOrEmpty(tokenInFile) ? ConsulEnvironment.GetToken() : tokenInFile;
+        if (!string.IsNullOrEmpty(tokenInFile))
+        {
+            return tokenInFile;
+        }
+
+        return ConsulEnvironment.GetToken() ?? (HasTokenInEnvironment ? string.Empty : null);
     }
 
     /// <summary>
@@ -79,8 +85,12 @@ internal sealed record ConsulAddress
         }
 
         string url = address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}";
-        bool needsTls =
-            ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL") is true && !ExportedVariables.IsExported(address);
+
+        // From Consul 2.1.1 on, a value that is not a Boolean selects HTTPS.
+        bool asksForTls =
+            ConsulEnvironment.GetString("CONSUL_HTTP_SSL") is not null
+            && ConsulEnvironment.GetBoolean("CONSUL_HTTP_SSL") is not false;
+        bool needsTls = asksForTls && !ExportedVariables.IsExported(address);
         if (needsTls && url.StartsWith("http://", StringComparison.OrdinalIgnoreCase))
         {
             url = $"https{url["http".Length..]}";

@@ -10,14 +10,24 @@ namespace ConsulPets.Engine.Consul;
 internal static class ConsulEnvironment
 {
     /// <summary>Returns the user's value of a variable; null if it is not set, or empty.</summary>
-    public static string? GetString(string name) => ExportedVariables.GetUserValue(name);
+    public static string? GetString(string name) =>
+        ExportedVariables.GetUserValue(name) is { Length: > 0 } value ? value : null;
+
+    /// <summary>Returns whether the user has set a variable, even to an empty value.</summary>
+    public static bool IsSet(string name) => ExportedVariables.GetUserValue(name) is not null;
 
     /// <summary>Returns the full path that a variable names; null if it is not set, or empty.</summary>
     public static string? GetPath(string name) => GetString(name) is { } path ? UserFile.FullPath(path) : null;
 
-    /// <summary>Returns CONSUL_HTTP_TOKEN, unless a session has exported that token for its own set.</summary>
-    public static string? GetToken() =>
-        GetString("CONSUL_HTTP_TOKEN") is { } token && !ExportedVariables.IsInherited(token) ? token : null;
+    /// <summary>
+    /// Returns CONSUL_HTTP_TOKEN, which can be empty. Null if it is not set, or if a session has exported that token
+    /// for its own set.
+    /// </summary>
+    public static string? GetToken()
+    {
+        string? token = ExportedVariables.GetUserValue("CONSUL_HTTP_TOKEN");
+        return token is null || ExportedVariables.IsInherited(token) ? null : token.Trim();
+    }
 
     /// <summary>
     /// Returns the value of a variable by the rules of Go's strconv.ParseBool; null if it is not set, or not a Boolean.

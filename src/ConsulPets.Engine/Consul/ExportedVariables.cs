@@ -100,6 +100,7 @@ internal sealed class ExportedVariables : IDisposable
     }
 
     /// <summary>Returns the value that a variable would have without the sessions of this process.</summary>
+    /// <returns>Null if the variable is not set. The value can be empty.</returns>
     public static string? GetUserValue(string name)
     {
         lock (Exports)
@@ -174,8 +175,7 @@ internal sealed class ExportedVariables : IDisposable
         }
     }
 
-    private static string? Read(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string? Read(string name) => Environment.GetEnvironmentVariable(name);
 
     private static string Hash(string token) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 }

@@ -160,14 +160,26 @@ internal sealed class PetSetSession : IDisposable
     }
 
     /// <summary>Points the environment variables of the <c>consul</c> command to the local port.</summary>
+    /// <param name="hasOtherToken">Whether the user has set a token that is not for this session.</param>
+    /// <exception cref="ConsulPetsException">TokenRequired, EnvironmentInUse.</exception>
     public async Task ExportAsync(
         PetSetCredentials credentials,
         ObservedConsul consul,
+        bool hasOtherToken,
         CancellationToken cancellationToken
     )
     {
-        string? token = request.IsTokenSpecified || consul.HasAcls ? request.Token : null;
-        token ??= await credentials.GetTokenAsync(cancellationToken);
+        bool canHaveAcls = ExportRules.CanHaveAcls(consul);
+        string? token = request.IsTokenSpecified || canHaveAcls ? request.Token : null;
+        if (token is null && canHaveAcls)
+        {
+            token = await credentials.GetTokenAsync(cancellationToken);
+            if (token is not null && hasOtherToken)
+            {
+                throw ExportRules.CreateOtherTokenError(request.Workload);
+            }
+        }
+
         ConsulTls? tls = null;
         if (Port!.PassesTls)
         {

@@ -627,6 +627,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceUnavailable)]
     TokenNotYetValid,
 
+    [ErrorKind(ErrorKind.InvalidArgument)]
+    TokenRequired,
+
     [ErrorKind(ErrorKind.InvalidOperation)]
     TokenRevived,
 

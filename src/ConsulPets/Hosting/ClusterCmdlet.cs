@@ -80,8 +80,8 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     private protected override CommandScope Location => (connectedResolver ?? Resolver).Location;
 
     /// <summary>
-    /// Refuses an empty location, for example from an undefined variable. Objects from the pipeline can have none, and
-    /// are bound later.
+    /// Refuses an empty location or token, for example from an undefined variable. Objects from the pipeline can have
+    /// no location, and are bound later.
     /// </summary>
     protected sealed override void BeginProcessing()
     {
@@ -90,14 +90,15 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
         Resolver.SaveCommandLineLocation();
         commandLineParameters = [.. MyInvocation.BoundParameters.Keys];
         HasScriptBlockArgument = MyInvocation.ExpectingInput && MyInvocation.BoundParameters.Any(IsBoundLater);
-        (string Name, string? Value)[] location =
+        (string Name, object? Value)[] parameters =
         [
             (nameof(Namespace), Namespace),
             (nameof(Context), Context),
             (nameof(KubeConfig), KubeConfig),
+            (nameof(Token), Token),
         ];
         string? emptyParameter = Array
-            .Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value))
+            .Find(parameters, parameter => IsBound(parameter.Name) && parameter.Value is null or "")
             .Name;
         if (emptyParameter is not null)
         {

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>The secrets of one cluster do not reach another one.</summary>
@@ -45,5 +47,73 @@ public sealed class ForeignSecretsScenario
         Assert.Matches("(?s)What if:.*management\\s+token.*other address: ok", output);
         Assert.Matches("(?s)key: ok.*copy: SnapshotNeedsAcls.*keys: 0.*own: ok.*allowed: ok", output);
         Assert.Contains("here: prod.snap, saved: 3", output, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Limited_or_empty_token_never_becomes_the_management_token(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "stronger");
+        using Shell shell = ns.Shell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("prod", $"-Replicas 1 -Acl {ShortTimers}");
+        shell.Bootstrap("open", $"-Replicas 1 {ShortTimers}");
+
+        string output = UserScript.Run(
+            ns,
+            """
+            function Show-Error([scriptblock] $Command) { try { $null = & $Command; 'ok' } catch { $_.FullyQualifiedErrorId } }
+            function Show-Export($Arguments = @{}) {
+                $result = Show-Error { Connect-ConsulPetSet prod -SetEnvironment @Arguments }
+                "$result, limited: $($env:CONSUL_HTTP_TOKEN -eq $limited)"
+            }
+            $limited = (New-ConsulToken shop prod -ReadKey shop/).Token | ConvertFrom-SecureString -AsPlainText
+            "null: $(Show-Error { Set-ConsulKey a 1 -PetSet prod -Token $unset })"
+
+            $env:CONSUL_HTTP_TOKEN = ''
+            "empty: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            "empty gate: $(Show-Error { Assert-ConsulPetSet prod })"
+            "empty export: $(Show-Export)"
+            "empty, open: $(Show-Error { Set-ConsulKey a 1 -PetSet open })"
+            Remove-Item Env:CONSUL_HTTP_TOKEN
+            $env:CONSUL_HTTP_TOKEN_FILE = New-Item empty-token
+            "empty file: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            Remove-Item Env:CONSUL_HTTP_TOKEN_FILE
+            "not set: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+
+            $env:CONSUL_HTTP_TOKEN = $limited
+            "own: $(Show-Export)"
+            Disconnect-ConsulPetSet -All
+            $env:CONSUL_HTTP_ADDR = '127.0.0.1:1'
+            "other address: $(Show-Export)"
+            "specified: $(Show-Export @{ Token = $limited })"
+            "again: $(Show-Export)"
+            Disconnect-ConsulPetSet -All
+
+            Remove-Item Env:CONSUL_HTTP_TOKEN
+            "none: $(Show-Export)"
+            Disconnect-ConsulPetSet -All
+            """
+        );
+
+        string[] expectedLines =
+        [
+            "null: InvalidArgument.*",
+            "empty: TokenRequired.*",
+            "::error .*TokenRequired.*",
+            "Checks of .*",
+            "empty gate: PetSetCheckFailed",
+            "empty export: TokenRequired.*",
+            "empty, open: ok",
+            "empty file: TokenRequired.*",
+            "not set: ok",
+            "own: ok, limited: True",
+            "other address: TokenRequired.*, limited: True",
+            "specified: ok, limited: True",
+            "again: ok, limited: True",
+            "CONSUL_HTTP_TOKEN now has the management token .*",
+            "none: ok, limited: False",
+        ];
+        Assert.True(Regex.IsMatch(output, string.Join('\n', expectedLines)), output);
     }
 }

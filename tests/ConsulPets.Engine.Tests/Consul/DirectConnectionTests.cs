@@ -25,6 +25,8 @@ public class DirectConnectionTests
     [InlineData("127.0.0.1:8500", null, "http://127.0.0.1:8500/")]
     [InlineData("127.0.0.1:8501", "true", "https://127.0.0.1:8501/")]
     [InlineData("127.0.0.1:8501", "1", "https://127.0.0.1:8501/")]
+    [InlineData("127.0.0.1:8501", "yes", "https://127.0.0.1:8501/")]
+    [InlineData("127.0.0.1:8501", "", "http://127.0.0.1:8501/")]
     [InlineData("127.0.0.1:8501", "false", "http://127.0.0.1:8501/")]
     [InlineData("http://consul.example:8500", "true", "https://consul.example:8500/")]
     [InlineData("http://consul.example:8500", null, "http://consul.example:8500/")]

@@ -31,13 +31,18 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     {
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await Resolver.FindOnePetSetAsync(cluster, PetSet);
+        ConsulTls tls = await ReadTlsSettingsAsync();
         SessionRequest request = Resolver.CreateSessionRequest(cluster, set) with
         {
             Via = Via,
             IsViaSpecified = IsBound(nameof(Via)),
-            Tls = await ReadTlsSettingsAsync(),
+            Tls = tls,
         };
-        string? tokenNote = cluster.Route!.FindWithheldToken(set)?.DescribeReplacement(set);
+        if (SetEnvironment)
+        {
+            request = KeepTokenOfOpenSession(request);
+        }
+
         PetSetSession session = await PetSetSessions.OpenAsync(
             cluster,
             request,
@@ -45,15 +50,36 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             (newSession, observation) => OfferAsync(cluster, newSession, observation),
             StopToken
         );
-        if (SetEnvironment && tokenNote is not null)
-        {
-            await NotifyAsync(tokenNote);
-        }
-
-        await WarnAboutMissingFileAsync(nameof(CACertificate), request.Tls.CAFile);
-        await WarnAboutMissingFileAsync(nameof(ClientCertificate), request.Tls.CertificateFile);
+        await WarnAboutMissingFileAsync(nameof(CACertificate), tls.CAFile);
+        await WarnAboutMissingFileAsync(nameof(ClientCertificate), tls.CertificateFile);
         await WriteAsync(session.ToSession());
     }
+
+    // The token of a session comes before those in the environment and in the Secret of the set.
+    private SessionRequest KeepTokenOfOpenSession(SessionRequest request)
+    {
+        ObservedWorkload set = request.Workload;
+        PetSetSession? session = PetSetSessions.FindForSet(RunspaceId, request.Connection, set.Namespace, set.Name);
+        if (request.IsTokenSpecified || session?.Request is not { IsTokenSpecified: true, Token: { } token })
+        {
+            return request;
+        }
+
+        return request with
+        {
+            Token = token,
+            IsTokenSpecified = true,
+        };
+    }
+
+    // consul-template reads CONSUL_TOKEN and CONSUL_TOKEN_FILE.
+    private bool HasUserSetToken() =>
+        ConsulAddress.HasTokenInEnvironment
+        || ConsulEnvironment.GetString("CONSUL_TOKEN") is not null
+        || ConsulEnvironment.GetString("CONSUL_TOKEN_FILE") is not null
+        || PetSetSessions
+            .List(RunspaceId)
+            .Any(static session => session.HasSetEnvironment && session.Request.IsTokenSpecified);
 
     // A connection that needs the file has failed by now, so this one works without it.
     private async Task WarnAboutMissingFileAsync(string parameter, string? file)
@@ -81,8 +107,15 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         }
 
         var credentials = new PetSetCredentials(cluster.Api, set.Workload);
-        await session.ExportAsync(credentials, set.Consul!, StopToken);
-        if (set.Consul!.HasAcls && session.Request.Token is null && !credentials.HasToken)
+        await session.ExportAsync(credentials, set.Consul!, HasUserSetToken(), StopToken);
+        if (credentials.HasToken)
+        {
+            await NotifyAsync(
+                $"CONSUL_HTTP_TOKEN now has the management token of {set.Workload.FullName}, so each program that you "
+                    + "start has full access to Consul. To export another token, connect with -Token."
+            );
+        }
+        else if (set.Consul!.HasAcls && session.Request.Token is null)
         {
             await WarnAsync(
                 $"{set.Workload.FullName} has ACLs, but no token was found for CONSUL_HTTP_TOKEN, "
