@@ -47,9 +47,9 @@ public sealed class BrowsingScenario
             """
         );
         shell.Set("token", new NetworkCredential(string.Empty, token).SecurePassword);
-        ShellResult visible = shell.Ok("Get-ConsulKey @kube -Token $token");
+        ShellResult visible = shell.Run("Get-ConsulKey @kube -Token $token");
         Assert.Equal(["apple"], visible.Output.Select(GetKey));
-        Assert.Matches("^ACLs .*hide .*keys", Assert.Single(visible.Warnings));
+        Assert.Equal("ConsulResultsFiltered", visible.ErrorId);
         Assert.Equal("ConsulPermissionDenied", shell.Run("Get-ConsulKey app/many/1 @kube -Token $token").ErrorId);
 
         ns.Api.PutConsul(

@@ -303,7 +303,13 @@ public sealed class KeyFileScenario
         using Shell shell = Start(ns, "a: 1", "-Acl");
         shell.Ok("'shop/hidden/a', 'shop/old' | Set-ConsulKey -Value x @kube");
         string export = Path.Combine(ns.Folder, "export.json");
-        string[] commands = [Compare, $"{Import} -Prune", $"Export-ConsulKey shop/* -Path '{export}' @kube"];
+        string[] commands =
+        [
+            Compare,
+            $"{Import} -Prune",
+            $"Export-ConsulKey shop/* -Path '{export}' @kube",
+            "Get-ConsulKey shop/* @kube",
+        ];
 
         foreach (string token in (string[])[ns.CreateAclToken("shop", Rules), "anonymous"])
         {

@@ -144,11 +144,13 @@ public sealed class GetConsulKeyCommand : KeyCmdlet
         }
 
         // Consul denies the request for a single key instead of hiding the key.
-        if (earlierPatterns.Any(static pattern => pattern.HasWildcard))
+        bool hasListed = earlierPatterns.Any(static pattern => pattern.HasWildcard);
+        if (hasListed && await ListCaveats.FindHiddenAsync(source, "keys", reader.IsFiltered, StopToken) is not null)
         {
-            if (await ListCaveats.FindHiddenAsync(source, "keys", reader.IsFiltered, StopToken) is { } warning)
+            string prefix = earlierPatterns is [var onlyPattern] ? onlyPattern.Prefix : string.Empty;
+            if (await reader.CheckCompleteAsync(prefix, StopToken) is { } error)
             {
-                await WarnAsync(warning);
+                await WriteErrorAsync(error);
             }
         }
 
