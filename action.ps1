@@ -44,6 +44,19 @@ if ([string]::IsNullOrWhiteSpace($env:INPUT_KUBECONFIG)) {
     throw "The input 'kubeconfig' is empty. Check the name of the secret, and that this workflow can read it. To use the cluster of the runner, omit the input."
 }
 
+if ([string]::IsNullOrWhiteSpace($env:INPUT_TOKEN)) {
+    throw "The input 'token' is empty. Check the name of the secret, and that this workflow can read it. If Consul needs no token, omit the input."
+}
+
+if ($env:INPUT_TOKEN -ne 'runner') {
+    # A pet set does not get a token that belongs to an address, so commands would use its management token instead.
+    if ($env:CONSUL_HTTP_ADDR) {
+        throw "The input 'token' is for a pet set, so it cannot be used while CONSUL_HTTP_ADDR is set. Set that variable to '' in the 'env' of this step."
+    }
+    $env:CONSUL_HTTP_TOKEN = $env:INPUT_TOKEN
+    $env:CONSUL_HTTP_TOKEN_FILE = $null
+}
+
 $gate = @{}
 if ($env:INPUT_PET_SET) { $gate.Name = $env:INPUT_PET_SET }
 if ($env:INPUT_REPORT_PATH) { $gate.ReportPath = $env:INPUT_REPORT_PATH.Split("`n", [StringSplitOptions] 'RemoveEmptyEntries, TrimEntries') }

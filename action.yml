@@ -11,6 +11,9 @@ inputs:
     description: The text of a kubeconfig, from a secret. The default, "runner", selects the kubeconfig of the runner. An empty value fails the step.
     # GitHub uses a default only if the input is omitted, and not for a secret that is empty or does not exist.
     default: runner
+  token:
+    description: A Consul ACL token, from a secret. The default, "runner", selects the token in the environment, or else the management token of the pet set. An empty value fails the step.
+    default: runner
   script:
     description: PowerShell code that runs instead of the health gate.
   pet-set:
@@ -33,6 +36,7 @@ runs:
         INPUT_SOURCE: ${{ inputs.source }}
         INPUT_VERSION: ${{ inputs.version }}
         INPUT_KUBECONFIG: ${{ inputs.kubeconfig }}
+        INPUT_TOKEN: ${{ inputs.token }}
         INPUT_SCRIPT: ${{ inputs.script }}
         INPUT_PET_SET: ${{ inputs.pet-set }}
         INPUT_WARNING_AS_ERROR: ${{ inputs.warning-as-error }}

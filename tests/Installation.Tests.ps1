@@ -370,6 +370,12 @@ Describe 'Installation' {
             { Invoke-Action @{ script = '"ran"'; kubeconfig = '' } } | Should -Throw "*'kubeconfig' is empty*"
         }
 
+        It 'passes the input token to the script, and sets no token if the input is omitted' {
+            $script = '"token: [$env:CONSUL_HTTP_TOKEN], set: $(Test-Path Env:CONSUL_HTTP_TOKEN)"'
+            Invoke-Action @{ script = $script; token = 'limited' } | Should -Be "token: [limited], set: True`n"
+            Invoke-Action @{ script = $script } | Should -Be "token: [], set: False`n"
+        }
+
         It 'installs the module from a registered repository' {
             Remove-Item "$TestDrive/runner/$modules/ConsulPets" -Recurse
             Invoke-As runner "Register-PSResourceRepository Team -Uri '$TestDrive/feed'"
@@ -396,6 +402,7 @@ Describe 'Installation' {
 
         It 'refuses <case>' -ForEach @(
             @{ case = 'a missing source'; with = @{ source = '' }; message = "*'source' is not a folder*" }
+            @{ case = 'an empty token'; with = @{ script = '1'; token = '' }; message = "*'token' is empty*" }
             @{ case = 'a range of versions'; with = @{ version = '*' }; message = "*'version' must be*" }
             @{ case = 'a version that the source does not have'; with = @{ version = '0.0.1' }; message = "Cannot install ConsulPets 0.0.1 from '*/feed'*" }
             @{ case = 'a switch that is not true or false'; with = @{ 'cold-start' = 'yes' }; message = "*'cold-start' must be true or false*" }

@@ -13,6 +13,7 @@
 # The objects of Argo CD and Flux are usually in another namespace: see docs/runbooks/gitops.md.
 #
 # The role cannot read Secrets. For servers with ACLs, specify a read-only Consul token with -Token. It also prevents changes to Consul.
+# With a token that can write keys, this role is enough for Set-ConsulKey, Remove-ConsulKey, and Import-ConsulKey.
 # Without ACLs, an account that can use pods/proxy or pods/portforward can change Consul.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

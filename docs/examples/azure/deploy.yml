@@ -3,6 +3,8 @@
 trigger: [main]
 pr: none
 pool: Default
+variables:
+  - group: consul-reader
 steps:
   - task: DownloadSecureFile@1
     name: cluster
@@ -13,3 +15,4 @@ steps:
     displayName: Check Consul
     env:
       KUBECONFIG: $(cluster.secureFilePath)
+      CONSUL_HTTP_TOKEN: $(CHECK_TOKEN)

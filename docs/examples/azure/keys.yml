@@ -39,7 +39,7 @@ stages:
           - task: DownloadSecureFile@1
             name: cluster
             inputs:
-              secureFile: operator.kubeconfig
+              secureFile: reader.kubeconfig
           - pwsh: |
               Import-ConsulKey config/shop -Prefix shop/ -PetSet consul -Prune -Confirm:$false -InformationAction Continue
             displayName: Import the keys

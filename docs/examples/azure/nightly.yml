@@ -8,6 +8,8 @@ schedules:
     branches:
       include: [main]
 pool: Default
+variables:
+  - group: consul-reader
 steps:
   - pwsh: if (Test-Path reports) { Remove-Item reports/consul.* }
     displayName: Remove earlier reports
@@ -20,6 +22,7 @@ steps:
     displayName: Check Consul
     env:
       KUBECONFIG: $(cluster.secureFilePath)
+      CONSUL_HTTP_TOKEN: $(CHECK_TOKEN)
   - task: PublishTestResults@2
     condition: succeededOrFailed()
     inputs:

@@ -13,6 +13,7 @@ jobs:
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
           KUBECONFIG_TEXT: ${{ secrets.READER_KUBECONFIG }}
+          CONSUL_HTTP_TOKEN: ${{ secrets.CHECK_TOKEN }}
         run: |
           Set-Content $env:KUBECONFIG $env:KUBECONFIG_TEXT
           Assert-ConsulPetSet consul

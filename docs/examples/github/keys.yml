@@ -33,7 +33,7 @@ jobs:
         shell: pwsh
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
-          KUBECONFIG_TEXT: ${{ secrets.OPERATOR_KUBECONFIG }}
+          KUBECONFIG_TEXT: ${{ secrets.READER_KUBECONFIG }}
           CONSUL_HTTP_TOKEN: ${{ secrets.SHOP_WRITER_TOKEN }}
         run: |
           Set-Content $env:KUBECONFIG $env:KUBECONFIG_TEXT

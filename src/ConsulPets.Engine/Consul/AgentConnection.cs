@@ -94,6 +94,10 @@ internal sealed partial class AgentConnection(
         return request;
     }
 
+    public static bool HasToken(HttpRequestMessage request) =>
+        request.Headers.TryGetValues(TokenHeader, out IEnumerable<string>? values)
+        && values.Any(static value => value != AnonymousToken);
+
     public Task<ConsulResponse> GetWithoutTokenAsync(string path, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, path, null, AnonymousToken, GetTimeout(HttpMethod.Get), cancellationToken);
 

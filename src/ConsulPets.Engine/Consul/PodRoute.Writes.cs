@@ -8,7 +8,7 @@ internal sealed partial class PodRoute
     private const string LoopbackAdvice =
         "Add 127.0.0.0/8 to that setting, for example with Update-ConsulPetSet -ServerConfig.";
 
-    // Null until Consul has refused a write on the route of the reads.
+    // Null until Consul or the API server has refused a write on the route of the reads.
     private bool? writesUsePortForward;
     private long? lastAcceptedWriteAt;
 
@@ -16,7 +16,11 @@ internal sealed partial class PodRoute
     public bool UsesPortForwardFor(HttpMethod method) =>
         method == HttpMethod.Get ? UsesPortForward : writesUsePortForward ?? UsesPortForward;
 
-    private async Task<HttpResponseMessage> WriteAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> WriteAsync(
+        HttpRequestMessage request,
+        bool hasToken,
+        CancellationToken cancellationToken
+    )
     {
         // A write that can have had an effect is not repeated, so the route is chosen first.
         if (!HasRecentResponse)
@@ -28,11 +32,24 @@ internal sealed partial class PodRoute
         bool hasRecentWrite = lastAcceptedWriteAt is { } time && Deadline.Clock.GetElapsedTime(time) < ResponseValidity;
         if (!hasRecentWrite && request.Content is { Headers.ContentLength: null or > SmallBodyBytes })
         {
-            await SendEmptyTransactionAsync(cancellationToken);
+            await SendEmptyTransactionAsync(hasToken, cancellationToken);
         }
 
         bool usePortForward = UsesPortForwardFor(request.Method);
-        if (await TryWriteAsync(usePortForward, request, cancellationToken) is { } response)
+        Task<HttpResponseMessage?> attempt = TryWriteAsync(usePortForward, request, cancellationToken);
+        await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // With a token, Consul decides what the account can change. Without one, the role is the only protection
+        // against a write by mistake.
+        bool canRepeat = hasToken && request.Content is not { Headers.ContentLength: null };
+        if (canRepeat && !usePortForward && IsForbidden(attempt) && await CanForwardAsync(cancellationToken))
+        {
+            usePortForward = true;
+            writesUsePortForward = true;
+            attempt = TryWriteAsync(usePortForward, request, cancellationToken);
+        }
+
+        if (await attempt is { } response)
         {
             return response;
         }
@@ -64,11 +81,11 @@ internal sealed partial class PodRoute
     }
 
     // Consul checks its address as that of a write, and then treats it as a read.
-    private async Task SendEmptyTransactionAsync(CancellationToken cancellationToken)
+    private async Task SendEmptyTransactionAsync(bool hasToken, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Client.BaseAddress!, "v1/txn?stale"));
         request.Content = new StringContent("[]");
-        using HttpResponseMessage response = await WriteAsync(request, cancellationToken);
+        using HttpResponseMessage response = await WriteAsync(request, hasToken, cancellationToken);
     }
 
     /// <returns>Null if Consul refuses the address of this route.</returns>

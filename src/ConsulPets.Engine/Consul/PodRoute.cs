@@ -102,7 +102,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
         // An ingress does not see the requests inside a port-forward.
         response.Dispose();
-        if (!await RespondsAsync(usePortForward: true, AgentHttpClient.ConnectTimeout).WaitAsync(cancellationToken))
+        if (!await CanForwardAsync(cancellationToken))
         {
             throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
@@ -138,7 +138,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
     {
         if (request.Method != HttpMethod.Get)
         {
-            return await WriteAsync(request, cancellationToken);
+            return await WriteAsync(request, AgentConnection.HasToken(request), cancellationToken);
         }
 
         bool usedPortForward = UsesPortForward;
@@ -195,7 +195,6 @@ internal sealed partial class PodRoute : HttpMessageHandler
     private bool IsBlocked(Task sendTask) =>
         sendTask.Exception?.InnerException is HttpRequestException || IsForbidden(sendTask);
 
-    // Only a forbidden read changes the route. A role that allows reads through the proxy means to forbid writes.
     // Status 403 counts as KubernetesInvalid if a gateway does not use the words of Kubernetes.
     private bool IsForbidden(Task sendTask) =>
         !namespaceRoutes.IsProxyChosen
@@ -269,6 +268,9 @@ internal sealed partial class PodRoute : HttpMessageHandler
         Task firstTask = await Task.WhenAny(probe, otherTask);
         return firstTask == probe && await probe;
     }
+
+    private Task<bool> CanForwardAsync(CancellationToken cancellationToken) =>
+        RespondsAsync(usePortForward: true, AgentHttpClient.ConnectTimeout).WaitAsync(cancellationToken);
 
     private async Task<bool> RespondsAsync(bool usePortForward, TimeSpan timeout) =>
         await FindProblemAsync(usePortForward, timeout) is null;

@@ -26,10 +26,10 @@ public sealed partial class PipelineScenario
     public void Each_script_is_a_step_of_these_tests()
     {
         int steps = Enum.GetValues<Step>().Length;
-        Assert.Equal(steps, ReadScripts(GitHub).Length);
+        Assert.Equal(steps, ReadExamples(GitHub).Length);
 
         // The cleanup has an example only for GitHub.
-        Assert.Equal(steps - 1, ReadScripts(Azure).Length);
+        Assert.Equal(steps - 1, ReadExamples(Azure).Length);
     }
 
     [SandboxFact]
@@ -38,20 +38,20 @@ public sealed partial class PipelineScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline");
         using Shell shell = ns.OperatorShell();
-        using Shell reader = ns.ReaderShell();
-        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
-        (string, string) token = ("CONSUL_HTTP_TOKEN", ns.CreateAclToken("reader", DocumentedPolicy(0)));
+        SetMode.UseModuleDefault(shell);
+        shell.Bootstrap("consul", ShortTimers);
+        using var secrets = new JobSecrets(ns, shell);
         string reports = Path.Combine(ns.Folder, "reports");
         shell.WaitUntilStable();
 
         foreach (string system in (string[])[GitHub, Azure])
         {
-            AssertHealthy(ns, await RunAsync(ns, system, Step.CheckBeforeDeployment, reader.KubeConfig!, token));
+            AssertHealthy(ns, await RunAsWrittenAsync(ns, system, Step.CheckBeforeDeployment, secrets));
 
-            AssertHealthy(ns, await RunAsync(ns, system, Step.NightlyCheck, reader.KubeConfig!, token));
+            AssertHealthy(ns, await RunAsWrittenAsync(ns, system, Step.NightlyCheck, secrets));
             Assert.Equal(["consul.html", "consul.xml"], Directory.GetFiles(reports).Select(Path.GetFileName).Order());
 
-            await RunAsync(ns, system, Step.RemoveReports, reader.KubeConfig!);
+            await RunAsync(ns, system, Step.RemoveReports, ns.KubeConfig);
             Assert.Empty(Directory.GetFiles(reports));
         }
     }
@@ -61,19 +61,21 @@ public sealed partial class PipelineScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+        SetMode.UseModuleDefault(shell);
+        shell.Bootstrap("consul", ShortTimers);
+        using var secrets = new JobSecrets(ns, shell);
         string image = ns.Cluster.OtherConsulImage;
         shell.WaitUntilStable();
 
         foreach (string system in (string[])[GitHub, Azure])
         {
-            await RunAsync(ns, system, Step.UpdateFirstServer, ns.KubeConfig, ("IMAGE", image));
+            await RunAsWrittenAsync(ns, system, Step.UpdateFirstServer, secrets, ("IMAGE", image));
             Assert.Equal(1, CountServers(shell, image));
         }
 
         foreach (string system in (string[])[Azure, GitHub])
         {
-            AssertHealthy(ns, await RunAsync(ns, system, Step.UpdateOtherServers, ns.KubeConfig, ("IMAGE", image)));
+            AssertHealthy(ns, await RunAsWrittenAsync(ns, system, Step.UpdateOtherServers, secrets, ("IMAGE", image)));
             Assert.Equal(3, CountServers(shell, image));
         }
     }
@@ -126,6 +128,17 @@ public sealed partial class PipelineScenario
         Assert.Equal(live, mesh.Instances());
     }
 
+    [Theory]
+    [InlineData(GitHub)]
+    [InlineData(Azure)]
+    [Trait(Tier.Trait, Tier.Quick)]
+    public void Keys_are_imported_with_the_reader_role_and_a_token(string system)
+    {
+        Example import = ReadExamples(system)[(int)Step.ImportKeys];
+
+        Assert.Equal(("reader", "SHOP_WRITER_TOKEN"), (import.Role, import.TokenSecret));
+    }
+
     [Fact]
     [Trait(Tier.Trait, Tier.Quick)]
     public void Azure_approval_waits_for_a_day_in_a_job_that_lasts_longer()
@@ -143,13 +156,15 @@ public sealed partial class PipelineScenario
         Assert.True(minutes is [> 1440, 1440], approval);
     }
 
-    [SandboxFact]
-    public async Task Pull_request_shows_the_keys_that_the_merge_imports()
+    // Older versions report hidden keys to no token, so a comparison needs a management token there.
+    [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.11")]
+    public async Task Pull_request_shows_the_keys_that_the_merge_imports(ClusterKind cluster)
     {
-        using var ns = new TestNamespace(ClusterKind.Sandbox, "pipeline-keys");
+        using var ns = new TestNamespace(cluster, "pipeline-keys");
         using Shell shell = ns.OperatorShell();
-        using Shell reader = ns.ReaderShell();
+        SetMode.UseModuleDefault(shell);
         shell.Bootstrap("consul", $"-Replicas 1 {ShortTimers}");
+        using var secrets = new JobSecrets(ns, shell);
         string folder = Directory.CreateDirectory(Path.Combine(ns.Folder, "config", "shop")).FullName;
 
         foreach (string system in (string[])[GitHub, Azure])
@@ -157,12 +172,30 @@ public sealed partial class PipelineScenario
             await File.WriteAllTextAsync(Path.Combine(folder, "system"), system);
             ns.Api.PutKey("consul-0", "shop/old");
 
-            JobStep comparison = await RunAsync(ns, system, Step.CompareKeys, reader.KubeConfig!);
-            JobStep import = await RunAsync(ns, system, Step.ImportKeys, ns.KubeConfig);
+            JobStep comparison = await RunAsWrittenAsync(ns, system, Step.CompareKeys, secrets);
+            JobStep import = await RunAsWrittenAsync(ns, system, Step.ImportKeys, secrets);
 
             Assert.Matches("(?s)Removed.*shop/old.*shop/system", comparison.Output);
             Assert.Matches("Wrote 1 key.*Deleted 1 key", import.Output);
         }
+    }
+
+    // Runs a step with only the role and the token that the example names.
+    private static Task<JobStep> RunAsWrittenAsync(
+        TestNamespace ns,
+        string system,
+        Step step,
+        JobSecrets secrets,
+        params (string Name, string Value)[] variables
+    )
+    {
+        Example example = ReadExamples(system)[(int)step];
+        if (example.TokenSecret.Length > 0)
+        {
+            variables = [.. variables, ("CONSUL_HTTP_TOKEN", secrets.GetToken(example.TokenSecret))];
+        }
+
+        return RunAsync(ns, system, step, secrets.GetKubeConfig(example.Role), variables);
     }
 
     // Runs a step, which must succeed.
@@ -182,7 +215,7 @@ public sealed partial class PipelineScenario
             ("SNAPSHOTS", ns.Folder),
             .. variables,
         ];
-        string script = ReadScripts(system)[(int)step];
+        string script = ReadExamples(system)[(int)step].Script;
         JobStep result = await JobStep.RunAsync(system, ns.Folder, script, environment);
         Assert.True(result.ExitCode == 0, $"{script}\n{result.Errors}{result.Output}");
         Assert.True(system != Azure || result.Errors.Length == 0, $"{script}\n{result.Errors}");
@@ -195,8 +228,8 @@ public sealed partial class PipelineScenario
     private static int CountServers(Shell shell, string image) =>
         shell.Servers().Values.Count(server => server.Text("Image") == image);
 
-    // Returns the scripts in the order of Step.
-    private static string[] ReadScripts(string system)
+    // Returns the examples in the order of Step.
+    private static Example[] ReadExamples(string system)
     {
         string key = system == GitHub ? "run" : "pwsh";
         string folder = Repository.PathOf("docs", "examples", system.ToLowerInvariant());
@@ -207,11 +240,35 @@ public sealed partial class PipelineScenario
         return
         [
             .. from file in files
-            from script in Script().Matches(File.ReadAllText(file))
+            let text = File.ReadAllText(file)
+            from script in Script().Matches(text)
             where script.Groups["key"].Value == key
-            select string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value)),
+            select ParseExample(text, script),
         ];
     }
+
+    private static Example ParseExample(string file, Match script)
+    {
+        string before = file[..script.Index];
+        string after = file[(script.Index + script.Length)..];
+
+        // The variables of a step follow the script in Azure DevOps, and precede it on GitHub.
+        string variables = script.Groups["key"].Value == "pwsh" ? after.Split("- ")[0] : before.Split("- ")[^1];
+        return new Example(
+            string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value)),
+            LastRole().Match(before).Groups["role"].Value.ToLowerInvariant(),
+            TokenSecret().Match(variables).Groups["name"].Value
+        );
+    }
+
+    [GeneratedRegex(
+        @"\b(?<role>[a-z]+)[._]kubeconfig",
+        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase | RegexOptions.RightToLeft
+    )]
+    private static partial Regex LastRole();
+
+    [GeneratedRegex(@"CONSUL_HTTP_TOKEN: [^A-Z]*(?<name>\w+)", RegexOptions.CultureInvariant)]
+    private static partial Regex TokenSecret();
 
     // A YAML block, or a single line.
     [GeneratedRegex(
@@ -219,4 +276,7 @@ public sealed partial class PipelineScenario
         RegexOptions.CultureInvariant
     )]
     private static partial Regex Script();
+
+    /// <param name="TokenSecret">The name of the secret with the Consul token. Empty if the step has none.</param>
+    private sealed record Example(string Script, string Role, string TokenSecret);
 }

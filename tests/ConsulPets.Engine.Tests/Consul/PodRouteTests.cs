@@ -63,11 +63,34 @@ public sealed class PodRouteTests : FakeClusterTest
     }
 
     [Fact]
-    public async Task Account_that_can_only_read_through_the_proxy_does_not_write_through_a_port_forward()
+    public async Task Forbidden_write_without_a_token_does_not_take_a_port_forward()
     {
         Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
         await FailsAsync(ErrorId.KubernetesForbidden, () => SendAsync("PUT"));
         Assert.Empty(agent.Writes);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100_000)]
+    public async Task Forbidden_writes_with_a_token_take_the_port_forward(int length)
+    {
+        Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        agent.On("PUT", "/v1/(kv/a|txn)", 200, "true");
+
+        Assert.Equal(200, (await SendAsync("PUT", "limited", new string('x', length))).Status);
+        Assert.Equal(200, (await SendAsync("PUT", "limited")).Status);
+
+        Assert.Single(Lab.Server.Writes);
+        Assert.Equal(length, agent.Writes.First(static write => write.Path == "/v1/kv/a").Body.Length);
+    }
+
+    [Fact]
+    public async Task Forbidden_write_is_reported_if_the_port_forward_fails_too()
+    {
+        Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        forward.Problem = "nothing listens";
+        await FailsAsync(ErrorId.KubernetesForbidden, () => SendAsync("PUT", "limited"));
     }
 
     [Fact]
@@ -148,16 +171,16 @@ public sealed class PodRouteTests : FakeClusterTest
         Assert.Contains(cure, error.RecommendedAction, StringComparison.Ordinal);
     }
 
-    private async Task<ConsulResponse> SendAsync(string method)
+    private async Task<ConsulResponse> SendAsync(string method, string? aclToken = null, string? body = null)
     {
         ObservedWorkload set = await Lab.WorkloadAsync();
         var connection = AgentConnection.ThroughApiServer(
             Lab.Cluster.Api,
             set.Namespace,
             (await Lab.Observer.ReadPodsAsync(set, Token))[0],
-            null
+            aclToken
         );
-        return await connection.SendAsync(new HttpMethod(method), "v1/kv/a", null, Token);
+        return await connection.SendAsync(new HttpMethod(method), "v1/kv/a", body, Token);
     }
 
     private IEnumerable<FakeRequest> ProxyRequests() =>
