@@ -7,15 +7,6 @@ internal sealed record RestoreDestination(Result<MeshCASettings> CA, bool HasPee
 /// <summary>Refuses a restore that would give away what belongs to the cluster that the snapshot is from.</summary>
 internal static class ExposureRules
 {
-    private static readonly string[] CALocation =
-    [
-        "address",
-        "namespace",
-        "rootpkipath",
-        "intermediatepkipath",
-        "existingarn",
-    ];
-
     /// <summary>Refuses tokens for servers without ACLs, which give a snapshot with all tokens to everybody.</summary>
     public static PlanRefusal? CheckAcls(RestoreRequest request, PetSetObservation set)
     {
@@ -62,9 +53,8 @@ internal static class ExposureRules
             request.Time >= set.Workload.Created
             && request.Time < loss?.Time
             && PodNaming.FindSetName(snapshot.Servers) == set.Workload.Name;
-        MeshCASettings? current = destination.CA.IfRead();
-        bool hasMesh = current is not null || destination.CA.Failure is not null;
-        bool contactsCA = hasMesh && HasExternalCA(snapshot) && !IsSameCA(snapshot.CASettings!, current);
+        bool hasMesh = destination.CA.IfRead() is not null || destination.CA.Failure is not null;
+        bool contactsCA = hasMesh && HasExternalCA(snapshot);
         bool contactsPeers = destination.HasPeering && HasPeerings(snapshot);
         if (hasSameDomain || isLostData || !(contactsCA || contactsPeers))
         {
@@ -99,8 +89,4 @@ internal static class ExposureRules
         request.IsBackupOf(set.Workload)
         && request.Backup!.Destination is null
         && request.Backup.Context == set.Context;
-
-    private static bool IsSameCA(MeshCASettings saved, MeshCASettings? current) =>
-        saved.Provider == current?.Provider
-        && CALocation.All(name => saved.Hashes.GetValueOrDefault(name) == current.Hashes.GetValueOrDefault(name));
 }

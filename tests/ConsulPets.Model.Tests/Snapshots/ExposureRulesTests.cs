@@ -53,8 +53,8 @@ public sealed class ExposureRulesTests
     }
 
     [Fact]
-    public void Servers_that_already_use_the_same_Vault_need_no_switch() =>
-        Assert.False(IsRefused(WithPartner(usesVault: true), WithMesh with { CA = new(Vault) }));
+    public void Copy_with_the_Vault_paths_of_the_original_is_refused() =>
+        Assert.True(IsRefused(WithPartner(usesVault: true), WithMesh with { CA = new(Vault) }));
 
     [Fact]
     public void Servers_without_ACLs_get_only_their_own_tokens()
