@@ -18,6 +18,7 @@ internal sealed class OperationLease : IAsyncDisposable
 
     private readonly ClusterConnection cluster;
     private readonly ObservedWorkload workload;
+    private readonly string? part;
 
     // The ID distinguishes parallel commands of one process, for example in ForEach-Object -Parallel.
     private readonly string holder = FormattableString.Invariant(
@@ -29,9 +30,10 @@ internal sealed class OperationLease : IAsyncDisposable
     private long renewedAtUtcTicks;
     private Task renewalTask = Task.CompletedTask;
 
-    private OperationLease(ClusterConnection cluster, ObservedWorkload workload)
+    private OperationLease(ClusterConnection cluster, ObservedWorkload workload, string? part)
     {
         this.cluster = cluster;
+        this.part = part;
         this.workload = workload;
     }
 
@@ -53,21 +55,25 @@ internal sealed class OperationLease : IAsyncDisposable
             || Deadline.Clock.GetUtcNow().UtcTicks - renewedAtUtcTicks >= Duration.Ticks
         );
 
-    private string Name => GetName(workload);
+    private string Name => part is null ? GetName(workload) : $"{GetName(workload)}.{part.Replace(' ', '.')}";
+
+    private string Subject => part is null ? $"'{workload.Name}'" : $"the {part} of '{workload.Name}'";
 
     public static string GetName(ObservedWorkload workload) => $"{workload.Name}-consulpets";
 
     /// <summary>Takes the Lease of a set, or takes it over if it is not renewed.</summary>
     /// <param name="waits">Whether to wait until another command releases it, instead of throwing an exception.</param>
+    /// <param name="part">A part of the set with its own Lease, such as <c>token shop</c>. Null for the set.</param>
     /// <returns>The Lease, which is renewed until it is disposed.</returns>
     public static async Task<OperationLease> TakeAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         bool waits,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        string? part = null
     )
     {
-        var lease = new OperationLease(cluster, workload);
+        var lease = new OperationLease(cluster, workload, part);
         try
         {
             await lease.AcquireAsync(waits, cancellationToken);
@@ -150,7 +156,7 @@ internal sealed class OperationLease : IAsyncDisposable
                 }
             }
 
-            cluster.OnWaiting?.Invoke($"waiting for {currentHolder}, which holds the lock of '{workload.Name}'");
+            cluster.OnWaiting?.Invoke($"waiting for {currentHolder}, which holds the lock of {Subject}");
             await Task.Delay(CheckInterval, cluster.Clock, cancellationToken);
         }
     }
@@ -339,7 +345,7 @@ internal sealed class OperationLease : IAsyncDisposable
     private ConsulPetsException CreateLockedError(string currentHolder) =>
         new(
             ErrorId.PetSetIsLocked,
-            $"Another command is changing '{workload.Name}': {currentHolder}.",
+            $"Another command is changing {Subject}: {currentHolder}.",
             "Wait until it has finished, then retry.",
             workload.FullName
         );

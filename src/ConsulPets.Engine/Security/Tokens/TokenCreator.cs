@@ -17,7 +17,21 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
 
     /// <summary>Returns the plan, if Kubernetes would accept its Secrets. It writes nothing.</summary>
     /// <exception cref="ConsulPetsException">TokenNotManaged, SecretNotManaged, and others.</exception>
-    public async Task<TokenPlan> PlanAsync(CancellationToken cancellationToken)
+    public Task<TokenPlan> PlanAsync(CancellationToken cancellationToken) =>
+        TokenLock.PlanAsync(() => ReadPlanAsync(cancellationToken));
+
+    /// <summary>Waits for other changes of the token, and passes a plan that includes them to a change.</summary>
+    public Task LockAsync(TokenPlan plan, Func<TokenPlan, Task> change, CancellationToken cancellationToken)
+    {
+        // Only a write to an existing policy can undo the change of another command.
+        var tokenLock = new TokenLock(cluster, set, TokenLock.GetPart(request.Name))
+        {
+            IsOptional = plan.Existing.Policy is null || !plan.WritesPolicy,
+        };
+        return tokenLock.RunAsync(async () => await change(await ReadPlanAsync(cancellationToken)), cancellationToken);
+    }
+
+    private async Task<TokenPlan> ReadPlanAsync(CancellationToken cancellationToken)
     {
         TokenPlanner.CheckRules(request, AclRule.FindBuild(set))?.Throw(request.Name);
         NamedToken existing = await TokenReader.ReadNamedAsync(leader, request.Name, cancellationToken);
@@ -81,6 +95,17 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
         try
         {
             policy = await leader.WritePolicyAsync(policy, cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+            when (exception.Message.Contains("already exists", StringComparison.Ordinal))
+        {
+            throw new ConsulPetsException(
+                ErrorId.ConsulConflict,
+                $"Another client has created the policy '{name}' while the command ran.",
+                "Run the command again.",
+                request.Name,
+                exception
+            );
         }
         catch (ConsulPetsException exception)
             when (exception.Message.Contains("Failed to parse ACL rules", StringComparison.OrdinalIgnoreCase)

@@ -28,9 +28,7 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
             : new NamedToken(ownName, null, []);
         AclToken[] otherTokens =
         [
-            .. matches.ExceptBy(named.OwnTokens.Select(static token => token.AccessorID), static token =>
-                token.AccessorID
-            ),
+            .. matches.Where(token => !named.HasOwnPolicy || TokenNames.FindName(token) != ownName),
         ];
         switch (named.HasOwnPolicy, otherTokens)
         {
@@ -43,6 +41,33 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
                 throw TokenRules.RefuseMissing(set.Workload, name).ToException(set.Workload.FullName);
             default:
                 throw TokenRules.RefuseAmbiguous(name, matches).ToException(name);
+        }
+    }
+
+    /// <summary>Waits for other changes of the token, and passes a plan that includes them to a change.</summary>
+    public Task LockAsync(TokenRemoval removal, Func<TokenRemoval, Task> change, CancellationToken cancellationToken)
+    {
+        if (removal.Policy is null)
+        {
+            return change(removal);
+        }
+
+        // A missing permission for Leases must not keep a leaked token alive.
+        var tokenLock = new TokenLock(cluster, set, TokenLock.GetPart(removal.Name)) { IsOptional = true };
+        return tokenLock.RunAsync(PlanAndChangeAsync, cancellationToken);
+
+        async Task PlanAndChangeAsync()
+        {
+            NamedToken named = await TokenReader.ReadNamedAsync(leader, removal.Name, cancellationToken);
+            if (named.IsForDns)
+            {
+                (places, persistedPlaces) = (null, null);
+            }
+
+            if (named.HasOwnPolicy)
+            {
+                await change(await PlanAsync(named, cancellationToken));
+            }
         }
     }
 

@@ -37,6 +37,17 @@ internal static class TokenOutline
         return steps;
     }
 
+    /// <summary>Returns whether a later plan does nothing that the user has not confirmed with the first one.</summary>
+    public static bool Includes(TokenPlan confirmedPlan, TokenPlan laterPlan) =>
+        !GetSteps(laterPlan).Except(GetSteps(confirmedPlan)).Any()
+        && !DescribeRuleChanges(laterPlan).Except(DescribeRuleChanges(confirmedPlan)).Any();
+
+    /// <summary>Returns the question for a plan that takes access from programs. Null for other plans.</summary>
+    public static string? FindQuestion(TokenPlan plan) =>
+        plan.KeptToken is null && plan.ReplacedTokens.Any()
+            ? $"Replace the token '{plan.Request.Name}'? Programs that have its current secret lose access."
+            : null;
+
     /// <summary>Returns the rules that the policy loses and gains, and who else is affected by that.</summary>
     public static IEnumerable<string> DescribeRuleChanges(TokenPlan plan)
     {

@@ -81,28 +81,50 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         TokenRules.CheckAcls(set)?.Throw(set.Workload.FullName);
         var creator = new TokenCreator(cluster, set, request);
         TokenPlan plan = await creator.PlanAsync(StopToken);
-        IReadOnlyList<ConsulPetStep> steps = TokenOutline.GetSteps(plan);
-        if (steps.Count > 0 && !await ConfirmAsync(cluster, set, plan, steps))
+        (ConsulToken Token, string Secret)? result = null;
+        if (TokenOutline.GetSteps(plan).Count == 0)
+        {
+            result = await creator.RunAsync(plan, StopToken);
+        }
+        else if (await ConfirmChangeAsync(cluster, set, plan))
+        {
+            await creator.LockAsync(plan, ChangeAsync, StopToken);
+        }
+
+        if (result is not var (token, secret))
         {
             return;
         }
 
-        string question = $"Replace the token '{Name}'? Programs that have its current secret lose access.";
-        if (plan is { KeptToken: null } && plan.ReplacedTokens.Any() && !await AskAsync(question))
-        {
-            return;
-        }
-
-        ConsulToken token = null!;
-        string secret = string.Empty;
-        await (steps.Count == 0 ? RunAsync() : this.RunWithEventsAsync(cluster, set.Workload, RunAsync, Name));
         await NotifyAsync(string.Join('\n', TokenOutline.DescribeResult(plan, set.Workload, creator.HasCA)));
         bool returnsSecret = request.SecretNamespaces.Count == 0 && !IsWhatIf();
         await WriteAsync(
             returnsSecret ? token with { Token = new NetworkCredential(null, secret).SecurePassword } : token
         );
 
-        async Task RunAsync() => (token, secret) = await creator.RunAsync(plan, StopToken);
+        async Task ChangeAsync(TokenPlan currentPlan)
+        {
+            bool isConfirmed = TokenOutline.Includes(plan, currentPlan);
+            if (!isConfirmed && !await ConfirmChangeAsync(cluster, set, currentPlan))
+            {
+                return;
+            }
+
+            await this.RunWithEventsAsync(cluster, set.Workload, RunAsync, Name);
+            plan = currentPlan;
+
+            async Task RunAsync() => result = await creator.RunAsync(currentPlan, StopToken);
+        }
+    }
+
+    private async Task<bool> ConfirmChangeAsync(ClusterConnection cluster, PetSetObservation set, TokenPlan plan)
+    {
+        if (!await ConfirmAsync(cluster, set, plan, TokenOutline.GetSteps(plan)))
+        {
+            return false;
+        }
+
+        return TokenOutline.FindQuestion(plan) is not { } question || await AskAsync(question);
     }
 
     private async Task EnableDnsAsync(ClusterConnection cluster, PetSetObservation set, TokenRequest request)
@@ -131,13 +153,18 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         }
 
         ConsulToken token = null!;
-        await this.RunWithEventsAsync(cluster, set.Workload, EnableAsync, Name);
+        await this.RunWithEventsAsync(
+            cluster,
+            set.Workload,
+            () => creator.LockAsync(plan, EnableAsync, StopToken),
+            Name
+        );
         await NotifyAsync(DnsRules.DescribeResult(method, set.Workload));
         await WriteAsync(token);
 
-        async Task EnableAsync()
+        async Task EnableAsync(TokenPlan currentPlan)
         {
-            (token, string secret) = await creator.RunAsync(plan, StopToken);
+            (token, string secret) = await creator.RunAsync(currentPlan, StopToken);
             await dns.EnableAsync(method, Name, secret, StopToken);
         }
     }

@@ -41,14 +41,38 @@ public sealed class RemoveConsulTokenCommand : TokenCmdlet
         string name
     )
     {
-        TokenRemoval removal = await remover.PlanAsync(name, StopToken);
-        string question = $"Revoke the token '{removal.Name}' of {DescribePetSet(cluster, workload)}? {removal.Effect}";
-        if (!await ConfirmAsync(TableText.FormatPlan(workload.FullName, [.. removal.GetSteps()]), question))
+        TokenRemoval removal = await TokenLock.PlanAsync(() => remover.PlanAsync(name, StopToken));
+        if (!await ConfirmRemovalAsync(cluster, workload, removal))
         {
             return;
         }
 
-        await this.RunWithEventsAsync(cluster, workload, () => remover.RunAsync(removal, StopToken), removal.Name);
-        await NotifyAsync($"Revoked the token '{removal.Name}' of {workload.FullName}.");
+        bool isDeclined = false;
+        await remover.LockAsync(removal, ChangeAsync, StopToken);
+        if (!isDeclined)
+        {
+            await NotifyAsync($"Revoked the token '{removal.Name}' of {workload.FullName}.");
+        }
+
+        async Task ChangeAsync(TokenRemoval current)
+        {
+            bool hasNewSteps = current.GetSteps().Except(removal.GetSteps()).Any();
+            isDeclined = hasNewSteps && !await ConfirmRemovalAsync(cluster, workload, current);
+            if (!isDeclined)
+            {
+                await this.RunWithEventsAsync(
+                    cluster,
+                    workload,
+                    () => remover.RunAsync(current, StopToken),
+                    current.Name
+                );
+            }
+        }
+    }
+
+    private Task<bool> ConfirmRemovalAsync(ClusterConnection cluster, ObservedWorkload workload, TokenRemoval removal)
+    {
+        string question = $"Revoke the token '{removal.Name}' of {DescribePetSet(cluster, workload)}? {removal.Effect}";
+        return ConfirmAsync(TableText.FormatPlan(workload.FullName, [.. removal.GetSteps()]), question);
     }
 }

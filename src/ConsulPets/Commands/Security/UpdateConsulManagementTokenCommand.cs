@@ -30,12 +30,23 @@ public sealed class UpdateConsulManagementTokenCommand : OperationCmdlet
         string headline = plan.IsResumed ? $"{target} (resuming an interrupted rotation)" : target;
         string question = $"Replace the management token of {DescribePetSet(cluster, workload)}? {plan.Effect}";
         string description = TableText.FormatPlan(headline, [.. plan.GetSteps()]);
-        if (!await TryChangeAsync(cluster, workload, description, question, () => rotator.RunAsync(StopToken)))
+        if (!await TryChangeAsync(cluster, workload, description, question, RotateAsync))
         {
             return;
         }
 
         await FinishAsync(cluster, workload, plan.Result);
+
+        // A second rotation does not wait, because the first one revokes the token that it uses.
+        Task RotateAsync() =>
+            new TokenLock(cluster, plan.Set, "management token") { Waits = false, IsOptional = true }.RunAsync(
+                async () =>
+                {
+                    await rotator.PlanAsync(StopToken);
+                    await rotator.RunAsync(StopToken);
+                },
+                StopToken
+            );
     }
 
     private async Task ElectLeaderAsync(ClusterConnection cluster, PetSetObservation set)

@@ -61,7 +61,13 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         {
             var creator = new TokenCreator(cluster, set, request);
             TokenPlan plan = await creator.PlanAsync(StopToken);
-            (ConsulToken token, string secret) = await creator.RunAsync(plan, StopToken);
+            ConsulToken token = null!;
+            string secret = string.Empty;
+            await creator.LockAsync(
+                plan,
+                async currentPlan => (token, secret) = await creator.RunAsync(currentPlan, StopToken),
+                StopToken
+            );
             string expiry = FormattableString.Invariant($"{token.Expires:HH:mm}");
             string limit = plan.HasOtherPermissions ? "It expires" : "It only reads, and expires";
             return Clipboard.TryCopy(secret)

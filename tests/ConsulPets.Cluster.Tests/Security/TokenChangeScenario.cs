@@ -1,0 +1,93 @@
+using System.Management.Automation;
+
+namespace ConsulPets.Cluster.Tests;
+
+/// <summary>Changes of a token that is in use, or that another command changes too.</summary>
+public sealed class TokenChangeScenario
+{
+    private const string OneServer = $"-Replicas 1 -Secure {ShortTimers}";
+
+    [Scenario(ClusterKind.Sandbox)]
+    public async Task Concurrent_changes_of_one_token_take_turns(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "turns");
+        using var other = new TestNamespace(cluster, "turns-app");
+        using Shell first = ns.NewShell(ns.Cluster.AdminKubeConfig);
+        using Shell second = ns.NewShell(ns.Cluster.AdminKubeConfig);
+        first.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:Namespace"] = ns.Name });
+        second.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:Namespace"] = ns.Name });
+        first.Bootstrap("consul", OneServer);
+
+        foreach (string name in new[] { "a", "b", "c" })
+        {
+            string command = $"New-ConsulToken {name} @kube -Confirm:$false";
+            string reader = $"{command} -ReadKey z/";
+            await RunTogetherAsync($"{reader} -SecretNamespace {ns.Name}", $"{reader} -SecretNamespace {other.Name}");
+            Assert.Equal("2", $"{first.One($"(Get-ConsulToken {name} @kube).Secret.Count")}");
+
+            await RunTogetherAsync($"{command} -ExpiresIn 1h", $"{command} -ExpiresIn 2h");
+            Assert.Single(first.Ok($"Get-ConsulToken {name} @kube").Output);
+        }
+
+        Task RunTogetherAsync(string firstCommand, string secondCommand) =>
+            Task.WhenAll(Task.Run(() => first.Ok(firstCommand)), Task.Run(() => second.Ok(secondCommand)));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Concurrent_rotations_of_the_management_token_leave_one_token(ClusterKind cluster)
+    {
+        const string Rotate = "Update-ConsulManagementToken consul @kube";
+        using var ns = new TestNamespace(cluster, "rotations");
+        using Shell first = ns.OperatorShell();
+        using Shell second = ns.OperatorShell();
+        first.Bootstrap("consul", OneServer);
+
+        ShellResult[] results = [.. new[] { first, second }.AsParallel().Select(static shell => shell.Run(Rotate))];
+
+        Assert.Contains(results, static result => result.Errors.Count == 0);
+        Assert.DoesNotContain(results, static result => result.ErrorId is "ConsulRequestFailed" or "PetSetChanged");
+        Assert.Equal(2, first.Ok("Get-ConsulToken @kube").Output.Count);
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Change_during_a_question_is_neither_undone_nor_left_behind(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "meanwhile");
+        using Shell shell = ns.OperatorShell();
+        using Shell colleague = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("New-ConsulToken shop @kube -WriteKey z/; New-ConsulToken old @kube -WriteKey z/");
+
+        shell.Host.OnQuestion = () => colleague.Ok("New-ConsulToken shop @kube -ReadKey z/ -Confirm:$false");
+        PSObject token = shell.One($"New-ConsulToken shop @kube -SecretNamespace {ns.Name} -Confirm");
+        Assert.Equal("key_prefix \"z/\":read", token.Text("Allows"));
+
+        shell.Host.OnQuestion = () => colleague.Ok($"New-ConsulToken old @kube -SecretNamespace {ns.Name}");
+        shell.Ok("Remove-ConsulToken old @kube -Confirm");
+        Assert.DoesNotContain("consul-old", ns.Api.Names("secrets"));
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Token_waits_neither_for_a_rollout_nor_for_another_token(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "unrelated");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        foreach (string lease in new[] { "consul-consulpets", "consul-consulpets.token.other" })
+        {
+            ns.Api.Create(
+                $$"""
+                apiVersion: coordination.k8s.io/v1
+                kind: Lease
+                metadata: { name: {{lease}} }
+                spec: { holderIdentity: colleague, leaseDurationSeconds: 60 }
+                """
+            );
+        }
+
+        shell.Ok("New-ConsulToken shop @kube -ReadKey shop/; Remove-ConsulToken shop @kube");
+
+        Assert.Equal("colleague", $"{ns.Api.Get("leases", "consul-consulpets").At("spec.holderIdentity")}");
+        Assert.Equal("colleague", $"{ns.Api.Get("leases", "consul-consulpets.token.other").At("spec.holderIdentity")}");
+    }
+}
