@@ -90,4 +90,28 @@ public sealed class TokenChangeScenario
         Assert.Equal("colleague", $"{ns.Api.Get("leases", "consul-consulpets").At("spec.holderIdentity")}");
         Assert.Equal("colleague", $"{ns.Api.Get("leases", "consul-consulpets.token.other").At("spec.holderIdentity")}");
     }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Permission_is_removed_only_after_a_question_and_a_folder_needs_its_slash(ClusterKind cluster)
+    {
+        const int No = 1;
+        using var ns = new TestNamespace(cluster, "loss");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("'shop/a', 'both', 'both/a' | ForEach-Object { Set-ConsulKey $_ 1 @kube }");
+        shell.Ok($"New-ConsulToken shop @kube -ReadKey shop/* -SecretNamespace {ns.Name}");
+        string secret = ns.Api.Secret("consul-shop", "CONSUL_HTTP_TOKEN");
+        shell.Host.Answer = No;
+
+        shell.None("New-ConsulToken shop @kube -Lock");
+
+        Assert.Contains("key_prefix \"shop/\":read", Assert.Single(shell.Host.Questions), StringComparison.Ordinal);
+        Assert.Equal(200, ns.Api.ConsulStatus("consul-0", "kv/shop/a", secret));
+        shell.One("New-ConsulToken shop @kube -WriteKey shop/ -Lock");
+        shell.One("New-ConsulToken shop @kube -Lock -Confirm:$false");
+        Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "kv/shop/a", secret));
+
+        Assert.Equal("InvalidArgument", shell.Run("New-ConsulToken folder @kube -ReadKey shop").ErrorId);
+        shell.One("New-ConsulToken keys @kube -ReadKey both, sho, missing, 'a//b', '../c', '..'");
+    }
 }

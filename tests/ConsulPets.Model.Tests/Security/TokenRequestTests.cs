@@ -9,6 +9,7 @@ public sealed class TokenRequestTests
     [Theory]
     [InlineData("shop/", """key_prefix "shop/" { policy = "read" }""")]
     [InlineData("/shop/", """key_prefix "shop/" { policy = "read" }""")]
+    [InlineData("shop/*", """key_prefix "shop/" { policy = "read" }""")]
     [InlineData("shop", """key "shop" { policy = "read" }""")]
     public void Only_a_name_with_a_final_slash_is_a_prefix(string name, string rule) =>
         Assert.Equal(rule, (Shop with { ReadKeys = [name] }).FormatRules());
@@ -31,6 +32,7 @@ public sealed class TokenRequestTests
     [InlineData("")]
     [InlineData(" ")]
     [InlineData("/")]
+    [InlineData("/*")]
     public void Empty_name_is_refused(string name) =>
         Assert.Contains("empty", (Shop with { WriteKeys = ["a", name] }).Check()?.Message, StringComparison.Ordinal);
 
@@ -40,6 +42,17 @@ public sealed class TokenRequestTests
     [InlineData("../shop")]
     public void Name_that_cannot_name_a_Secret_is_refused(string name) =>
         Assert.NotNull(new TokenRequest(name) { HoldsLocks = true }.Check());
+
+    [Theory]
+    [InlineData("*")]
+    [InlineData("shop*")]
+    [InlineData("shop/*/url")]
+    [InlineData("shop/?")]
+    public void Wildcard_is_refused(string name)
+    {
+        Assert.NotNull((Shop with { ReadKeys = [name] }).Check());
+        Assert.NotNull((Shop with { Services = [name] }).Check());
+    }
 
     [Fact]
     public void Token_for_DNS_gets_no_other_permission() =>

@@ -36,6 +36,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
         TokenPlanner.CheckRules(request, AclRule.FindBuild(set))?.Throw(request.Name);
         NamedToken existing = await TokenReader.ReadNamedAsync(leader, request.Name, cancellationToken);
         TokenPlanner.CheckPolicy(request, existing)?.Throw(request.Name);
+        await KeyFolders.CheckAsync(leader, request, cancellationToken);
         AclToken? keptToken = TokenPlanner.FindKeptToken(request, existing);
         AclToken? currentToken = keptToken ?? existing.OwnTokens.FirstOrDefault();
         string? currentSecret = currentToken is null

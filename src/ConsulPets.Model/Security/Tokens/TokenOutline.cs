@@ -43,10 +43,19 @@ internal static class TokenOutline
         && !DescribeRuleChanges(laterPlan).Except(DescribeRuleChanges(confirmedPlan)).Any();
 
     /// <summary>Returns the question for a plan that takes access from programs. Null for other plans.</summary>
-    public static string? FindQuestion(TokenPlan plan) =>
-        plan.KeptToken is null && plan.ReplacedTokens.Any()
-            ? $"Replace the token '{plan.Request.Name}'? Programs that have its current secret lose access."
-            : null;
+    public static string? FindQuestion(TokenPlan plan)
+    {
+        string name = plan.Request.Name;
+        AclRule[] lostRules = RuleChanges.FindLostRules(plan.Existing.Policy?.Rules ?? string.Empty, plan.Rules);
+        string lostText = string.Concat(lostRules.Select(static rule => $"\n  {rule}"));
+        string? loss = lostRules.Length == 0 ? null : $" The new rules do not include these permissions:{lostText}";
+        if (plan.KeptToken is null && plan.ReplacedTokens.Any())
+        {
+            return $"Replace the token '{name}'? Programs that have its current secret lose access.{loss}";
+        }
+
+        return loss is null ? null : $"Take permissions from the programs that use the token '{name}'?{loss}";
+    }
 
     /// <summary>Returns the rules that the policy loses and gains, and who else is affected by that.</summary>
     public static IEnumerable<string> DescribeRuleChanges(TokenPlan plan)
@@ -81,11 +90,6 @@ internal static class TokenOutline
         if (plan.HasOtherPermissions)
         {
             lines.Add("The token has other permissions besides its policy, and keeps them.");
-        }
-
-        if (request.ReadKeys.Concat(request.WriteKeys).FirstOrDefault(static key => key.EndsWith('*')) is { } pattern)
-        {
-            lines.Add($"'{pattern}' is one key, because names have no wildcards. A prefix ends with a slash.");
         }
 
         if (plan.KeptToken is null && plan.Existing.Policy is not null)

@@ -34,9 +34,17 @@ internal sealed partial record TokenRequest(string Name)
         [ConsulTokenPurpose.Metrics] = [FormatRule("agent_prefix", "", "read")],
     };
 
-    public IReadOnlyList<string> ReadKeys { get; init; } = [];
+    public IReadOnlyList<string> ReadKeys
+    {
+        get;
+        init => field = [.. value.Select(NormalizeKey)];
+    } = [];
 
-    public IReadOnlyList<string> WriteKeys { get; init; } = [];
+    public IReadOnlyList<string> WriteKeys
+    {
+        get;
+        init => field = [.. value.Select(NormalizeKey)];
+    } = [];
 
     public IReadOnlyList<string> Services { get; init; } = [];
 
@@ -79,13 +87,9 @@ internal sealed partial record TokenRequest(string Name)
             return Refuse($"'{namespaceName}' is not the name of a namespace.", "Correct -SecretNamespace.");
         }
 
-        IEnumerable<string> names = ReadKeys.Concat(WriteKeys).Select(TrimSlash).Concat(Services);
-        if (names.Any(string.IsNullOrWhiteSpace))
+        if (CheckNames() is { } refusal)
         {
-            return Refuse(
-                "The name of a key or a service is empty.",
-                "Specify a name. To allow all keys, add: -Rules 'key_prefix \"\" { policy = \"read\" }'"
-            );
+            return refusal;
         }
 
         bool isOnlyPurpose = !HasOwnPermissions && SecretNamespaces.Count == 0 && Lifetime is null;
@@ -103,20 +107,37 @@ internal sealed partial record TokenRequest(string Name)
             : null;
     }
 
+    /// <summary>Returns what is wrong with the names of the keys and the services. Null if they are valid.</summary>
+    public PlanRefusal? CheckNames()
+    {
+        string[] names = [.. ReadKeys, .. WriteKeys, .. Services];
+        if (names.Any(string.IsNullOrWhiteSpace))
+        {
+            return Refuse(
+                "The name of a key or a service is empty.",
+                "Specify a name. To allow all keys, give New-ConsulToken: -Rules 'key_prefix \"\" { policy = \"read\" }'"
+            );
+        }
+
+        return Array.Find(names, static name => name.AsSpan().ContainsAny('*', '?')) is { } pattern
+            ? Refuse(
+                $"'{pattern}' has a wildcard, which Consul would take as a part of the name.",
+                "Specify a whole name, or a prefix of keys such as shop/ or shop/*. "
+                    + "For other prefixes, and for a name with * or ?, use the parameter -Rules of New-ConsulToken."
+            )
+            : null;
+    }
+
     /// <summary>Returns the rules of the policy. The order of the names does not change them.</summary>
     public string FormatRules()
     {
-        string[] writeKeys = [.. WriteKeys.Select(TrimSlash)];
-
         // Consul applies only the most specific rule, so a rule for reading would take a write permission away.
-        IEnumerable<string> readKeys = ReadKeys
-            .Select(TrimSlash)
-            .Where(key => !writeKeys.Any(writeKey => Covers(writeKey, key)));
+        IEnumerable<string> readKeys = ReadKeys.Where(key => !WriteKeys.Any(writeKey => Covers(writeKey, key)));
         List<string> rules =
         [
             .. Purpose is { } purpose ? RulesByPurpose[purpose] : [],
             .. Sort(readKeys).Select(static key => FormatKeyRule(key, "read")),
-            .. Sort(writeKeys).Select(static key => FormatKeyRule(key, "write")),
+            .. Sort(WriteKeys).Select(static key => FormatKeyRule(key, "write")),
             .. Sort(Services).Select(static service => FormatRule("service", service, "write")),
         ];
         if (HoldsLocks)
@@ -136,7 +157,12 @@ internal sealed partial record TokenRequest(string Name)
     private static PlanRefusal Refuse(string message, string advice) => new(ErrorId.InvalidArgument, message, advice);
 
     // The consul command and the commands for keys ignore a leading slash too.
-    private static string TrimSlash(string key) => key.StartsWith('/') ? key[1..] : key;
+    // Get-ConsulKey writes a prefix as shop/*.
+    private static string NormalizeKey(string key)
+    {
+        string name = key.EndsWith("/*", StringComparison.Ordinal) ? key[..^1] : key;
+        return name.StartsWith('/') ? name[1..] : name;
+    }
 
     private static bool Covers(string name, string key) =>
         name.EndsWith('/') ? key.StartsWith(name, StringComparison.Ordinal) : key == name;

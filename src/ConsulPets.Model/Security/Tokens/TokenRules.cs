@@ -54,6 +54,13 @@ internal static class TokenRules
         );
     }
 
+    public static PlanRefusal RefuseFolder(string key) =>
+        new(
+            ErrorId.InvalidArgument,
+            $"'{key}' is not a key, and a permission for that name does not include the keys below '{key}/'.",
+            $"For the keys below it, specify '{key}/'. For the one key '{key}', create that key first."
+        );
+
     public static PlanRefusal RefuseAmbiguous(string name, IEnumerable<AclToken> tokens)
     {
         IEnumerable<string> descriptions = tokens.Select(static token =>

@@ -169,12 +169,13 @@ public sealed class NewConsulTokenCommand : TokenCmdlet
         }
     }
 
-    // PowerShell does not ask before it creates a token, but it must ask before it revokes one or opens the catalog.
+    // PowerShell does not ask before it creates a token, but it must ask before it takes access or opens the catalog.
     private async Task<bool> AskAsync(string question)
     {
         bool isConfirmed =
             MyInvocation.BoundParameters.GetValueOrDefault("Confirm") is SwitchParameter { IsPresent: false };
-        return isConfirmed || await PromptAsync(() => ShouldContinue(question, MyInvocation.MyCommand.Name));
+        return isConfirmed
+            || await PromptAsync(() => ShouldContinue(PlainText.Sanitize(question), MyInvocation.MyCommand.Name));
     }
 
     private Task<bool> ConfirmAsync(
