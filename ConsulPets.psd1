@@ -76,6 +76,7 @@
         'Test-ConsulQuorum'
         'Test-ConsulService'
         'Test-ConsulSnapshot'
+        'Test-ConsulToken'
         'Test-ConsulUpgrade'
         'Undo-ConsulPetSet'
         'Undo-ConsulRelease'

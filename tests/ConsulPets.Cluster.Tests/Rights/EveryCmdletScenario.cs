@@ -231,6 +231,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Update-ConsulGossipKey consul @kube");
         Assert.Equal("True", One(owner, "Update-ConsulServerCertificate consul @kube -PassThru").Text("IsCurrent"));
         Ok(owner, $"New-ConsulToken shop consul @kube -ReadKey shop/ -SecretNamespace {ns.Name}");
+        Assert.Equal("Allowed", One(owner, "Test-ConsulToken shop consul @kube -ReadKey shop/a").Text("Result"));
         Ok(owner, "Update-ConsulCA consul @kube");
         Ok(owner, "Get-ConsulToken shop consul @kube | Remove-ConsulToken");
         Ok(owner, "Update-ConsulManagementToken consul @kube");

@@ -12,6 +12,8 @@ internal static class TokenNames
     /// <summary>The annotation of a Secret with the namespace and the name of its pet set.</summary>
     public const string SetAnnotation = "consulpets.io/pet-set";
 
+    public const string Anonymous = "Anonymous Token";
+
     public const string AddressEntry = "CONSUL_HTTP_ADDR";
     public const string TokenEntry = "CONSUL_HTTP_TOKEN";
     public const string CAEntry = "ca.crt";
@@ -51,7 +53,7 @@ internal static class TokenNames
         // HashiCorp's chart removes the description of the anonymous token.
         if (token.AccessorID == AclToken.AnonymousAccessor)
         {
-            return "Anonymous Token";
+            return Anonymous;
         }
 
         return FindName(token) ?? (string.IsNullOrWhiteSpace(token.Description) ? token.AccessorID : token.Description);

@@ -43,10 +43,16 @@ internal static class TokenRules
             && member.Tags.GetValueOrDefault("acls") == "2"
         );
 
-    public static PlanRefusal RefuseMissing(ObservedWorkload workload, string name)
+    /// <param name="workload">Null for an address.</param>
+    public static PlanRefusal RefuseMissing(ObservedWorkload? workload, string name)
     {
         // An ID can be the secret of a token, which no message may show.
         string subject = Guid.TryParse(name, out _) ? "with this accessor ID" : $"'{name}'";
+        if (workload is null)
+        {
+            return new(ErrorId.TokenNotFound, $"Consul has no token {subject}.", "Specify its accessor ID.");
+        }
+
         return new PlanRefusal(
             ErrorId.TokenNotFound,
             $"'{workload.Name}' has no token {subject}.",
