@@ -302,6 +302,38 @@ public sealed class TokenScenario
         Assert.Contains("create the token", shell.Show($"{Command} -WhatIf"), StringComparison.Ordinal);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.17")]
+    public void Server_that_was_down_and_keeps_a_revoked_token_for_DNS_is_named(ClusterKind cluster)
+    {
+        const string Command = "New-ConsulToken dns @kube -For Dns";
+        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens";
+        using var ns = new TestNamespace(cluster, "dnsdown");
+        using Shell shell = ns.OperatorShell();
+        var kubectl = new Kubectl(ns);
+        shell.Bootstrap("consul", $"-Secure {ShortTimers}");
+        shell.One(Command);
+        shell.MakeFollower("consul-2");
+        kubectl.Run("create quota two --hard=pods=2");
+        Wait.Until(() => kubectl.Run("get quota two -o jsonpath={.status.hard.pods}").Contains('2'), "no quota");
+        kubectl.Run("delete pod consul-2");
+
+        Assert.Contains("already answer", shell.Show(Command), StringComparison.Ordinal);
+        shell.Ok("Remove-ConsulToken dns @kube");
+        Assert.Equal("PetSetNotStable", shell.Run(Command).ErrorId);
+        Assert.Contains("consul-2", $"{Assert.Single(shell.Run(Command).Errors)}", StringComparison.Ordinal);
+
+        kubectl.Run("delete quota two");
+        kubectl.Run("annotate statefulset consul retry=now");
+        shell.WaitUntilStable();
+        PSObject check = shell.One(Check);
+        Assert.Equal("Failed", check.Text("Result"));
+        Assert.Contains("fail on consul-2.", check.Text("Detail"), StringComparison.Ordinal);
+        shell.Ok(check.Text("Fix"));
+        Assert.Contains("consul.service.consul", LookUp(ns, "consul-2"), StringComparison.Ordinal);
+        Assert.Contains("already answer", shell.Show(Command), StringComparison.Ordinal);
+        Assert.NotEqual("Failed", shell.One(Check).Text("Result"));
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.17")]
     public void Restore_that_removes_the_token_for_DNS_is_reported_with_its_cure(ClusterKind cluster)
     {

@@ -9,6 +9,10 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
 {
     public const string Setting = "dns";
 
+    // A server prefers the token in its data folder to its settings. So this entry of the Secret with the settings
+    // names the servers that did not run when the token changed.
+    private const string OutdatedServersEntry = "servers-with-previous-dns-token";
+
     private static readonly TimeSpan TakeBackTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ObservedWorkload workload = set.Workload;
@@ -39,10 +43,32 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
             );
         }
 
-        bool[] answers = await Task.WhenAll(
-            servers.GetRunningServers().Select(pod => AskAsync(pod, cancellationToken))
+        if ((await FindSilentServersAsync(servers.GetRunningServers(), cancellationToken)).Length > 0)
+        {
+            return false;
+        }
+
+        if (!settings.HasToken || !HasOwnSettings)
+        {
+            return true;
+        }
+
+        JsonElement? json = await cluster.TryAsync("cannot read the settings of the servers", () =>
+            SettingsSecret.FindAsync(cancellationToken)
         );
-        return answers.All(static isAnswered => isAnswered);
+        return GetOutdatedServers(json ?? default).Length == 0;
+    }
+
+    /// <summary>Returns the servers that do not answer a query. Empty if DNS is off.</summary>
+    public async Task<string[]> FindSilentServersAsync(ObservedPod[] pods, CancellationToken cancellationToken)
+    {
+        if (settings.Port <= 0)
+        {
+            return [];
+        }
+
+        bool[] answers = await Task.WhenAll(pods.Select(pod => AskAsync(pod, cancellationToken)));
+        return [.. pods.Where((_, index) => !answers[index]).Select(static pod => pod.Name)];
     }
 
     /// <summary>Returns a method that also works after a server has got a new volume.</summary>
@@ -76,19 +102,31 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
             return;
         }
 
-        await SetTokenAsync(secret, cancellationToken);
+        string[] outdatedServers = await SetTokenAsync(secret, cancellationToken);
         await WaitForAnswersAsync(cancellationToken);
+        if (outdatedServers.Length > 0)
+        {
+            throw DnsRules.ReportOutdatedServers(workload, tokenName, outdatedServers).ToException(workload.FullName);
+        }
     }
 
     /// <summary>Stores the token for new servers first, and then gives it to those that run.</summary>
     /// <param name="secret">Null to remove the token.</param>
-    public async Task SetTokenAsync(string? secret, CancellationToken cancellationToken)
+    /// <returns>The servers that do not run, and can keep a previous token.</returns>
+    public async Task<string[]> SetTokenAsync(string? secret, CancellationToken cancellationToken)
     {
+        string[] outdatedServers = [];
         if (HasOwnSettings)
         {
             JsonElement json = await SettingsSecret.FindAsync(cancellationToken) ?? default;
             JsonObject configuration = SecretData.ParseConfiguration(json);
             JsonObject tokens = configuration["acl"]!["tokens"]!.AsObject();
+            bool replacesToken = (string?)tokens[Setting] is { } previous && previous != secret;
+            IEnumerable<string> candidates = replacesToken
+                ? workload.DesiredOrdinals.Select(ordinal => FormattableString.Invariant($"{workload.Name}-{ordinal}"))
+                : GetOutdatedServers(json);
+            IEnumerable<string> runningServers = servers.GetRunningServers().Select(static pod => pod.Name);
+            outdatedServers = [.. candidates.Except(runningServers).Where(IsDesired)];
             tokens.Remove(Setting);
             if (secret is not null)
             {
@@ -98,6 +136,7 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
             var entries = new Dictionary<string, string?>
             {
                 [SecretNames.ConfigurationEntry] = configuration.ToJsonString(),
+                [OutdatedServersEntry] = outdatedServers.Length == 0 ? null : string.Join(' ', outdatedServers),
             };
             await SettingsSecret.ChangeAsync(json.ResourceVersion(), entries, cancellationToken);
             cluster.OnWritten?.Invoke($"Settings {SettingsSecret.Path}");
@@ -108,7 +147,15 @@ internal sealed class DnsAccess(ClusterConnection cluster, PetSetObservation set
             await cluster.Agent(workload, pod).SetAgentTokenAsync(Setting, secret ?? string.Empty, cancellationToken);
             cluster.OnWritten?.Invoke($"DnsToken {pod.Name}");
         }
+
+        return outdatedServers;
+
+        bool IsDesired(string server) =>
+            PodNaming.ParseOrdinal(server, workload.Name) is { } ordinal && workload.IncludesOrdinal(ordinal);
     }
+
+    private static string[] GetOutdatedServers(JsonElement secret) =>
+        SecretData.FindEntry(secret, OutdatedServersEntry)?.Split(' ') ?? [];
 
     private async Task WidenAnonymousTokenAsync(string tokenName, CancellationToken cancellationToken)
     {

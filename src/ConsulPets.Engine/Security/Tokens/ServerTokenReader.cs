@@ -27,11 +27,18 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
         // New-ConsulPetSet stores the same token in both places. Other settings can have a second one on purpose.
         string? otherToken = await initialRead == stored.Current ? null : await initialRead;
         bool isOwnSet = workload.TokenSecret == SecretNames.Token(workload.Name);
+        string? dnsToken = await dnsRead;
+        bool lacksDnsToken = dnsToken is not null && await IsDeletedAsync(dnsToken);
+        bool expectsDns = dnsToken is not null && !lacksDnsToken && set.Consul.HasLeader;
+        string[]? serversWithoutDns = expectsDns
+            ? await cluster.ReadOptionalAsync(FindServersWithoutDnsAsync, cancellationToken)
+            : null;
         return new ObservedServerTokens
         {
             IsRotating = stored.Previous.Length > 0,
             CanReviveOtherToken = otherToken is not null && (isOwnSet || await IsDeletedAsync(otherToken)),
-            LacksDnsToken = await dnsRead is { } dnsToken && await IsDeletedAsync(dnsToken),
+            LacksDnsToken = lacksDnsToken,
+            ServersWithoutDns = serversWithoutDns ?? [],
         };
 
         async Task<bool> IsDeletedAsync(string secret)
@@ -39,5 +46,11 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
             ConsulClient leader = cluster.Agent(workload, ReadOrder.PreferLeader(set));
             return set.Consul.HasLeader && await leader.FindTokenBySecretAsync(secret, cancellationToken) is null;
         }
+    }
+
+    private async Task<string[]> FindServersWithoutDnsAsync(CancellationToken cancellationToken)
+    {
+        DnsAccess dns = await DnsAccess.OpenAsync(cluster, set, cancellationToken);
+        return await dns.FindSilentServersAsync([.. ReadOrder.GetHealthyPods(set)], cancellationToken);
     }
 }

@@ -182,6 +182,15 @@ internal static class SecretChecks
             );
         }
 
+        if (subject.Surroundings.ServerTokens.IfRead() is { ServersWithoutDns: [_, ..] serversWithoutDns })
+        {
+            return CheckVerdict.Failed(
+                $"DNS queries fail on {Phrases.List(serversWithoutDns)}. "
+                    + "A server that is down while the token for DNS changes keeps the revoked token.",
+                new Suggestion.Configure($"New-ConsulToken dns {subject.Name} -For Dns")
+            );
+        }
+
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
         // before the token was lost.
         string[] serversWithIncompleteEntry = subject.Surroundings.Catalog.TryGet(

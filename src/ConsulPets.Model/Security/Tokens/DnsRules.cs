@@ -46,6 +46,14 @@ internal static class DnsRules
         );
     }
 
+    public static PlanRefusal ReportOutdatedServers(ObservedWorkload workload, string tokenName, string[] servers) =>
+        new(
+            ErrorId.PetSetNotStable,
+            "The running servers answer DNS queries. These servers do not run, and keep a revoked token, "
+                + $"so their DNS queries will fail: {Phrases.List(servers)}.",
+            Advice.Run("When these servers run again", $"New-ConsulToken {tokenName} {workload.Name} -For Dns")
+        );
+
     public static ConsulPetStep GetStep(DnsMethod method, ObservedWorkload workload) =>
         method == DnsMethod.Anonymous
             ? new("add the policy to the anonymous token of", workload.Name, "HTTP requests without a token get it too")

@@ -11,4 +11,7 @@ internal sealed record ObservedServerTokens
 
     /// <summary>Whether Consul does not know the token for DNS, as after a restore of older data.</summary>
     public bool LacksDnsToken { get; init; }
+
+    /// <summary>The healthy servers that answer no DNS query, although the settings have a valid token.</summary>
+    public IReadOnlyList<string> ServersWithoutDns { get; init; } = [];
 }
