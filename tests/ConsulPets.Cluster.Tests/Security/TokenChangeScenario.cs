@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -113,5 +114,44 @@ public sealed class TokenChangeScenario
 
         Assert.Equal("InvalidArgument", shell.Run("New-ConsulToken folder @kube -ReadKey shop").ErrorId);
         shell.One("New-ConsulToken keys @kube -ReadKey both, sho, missing, 'a//b', '../c', '..'");
+    }
+
+    [Scenario(ClusterKind.Sandbox)]
+    public void Account_without_exec_and_Leases_revokes_tokens(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "noexec");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", OneServer);
+        shell.Ok("New-ConsulToken shop @kube -For Reader");
+        string rules = ClusterRoleFile
+            .Operator.Rules.Replace("\"pods/exec\",", null, StringComparison.Ordinal)
+            .Replace("\"leases\"", "\"nothing\"", StringComparison.Ordinal);
+        ns.Api.Patch("roles", TestNamespace.Account, $$"""{"rules":{{rules}}}""");
+        CreateToken("application", """key_prefix "" { policy = "write" }""");
+        CreateToken("agent", """node_prefix "" { policy = "write" }""");
+
+        shell.Ok("Remove-ConsulToken shop, application @kube");
+
+        Assert.Contains(
+            "-Force",
+            shell.Run("Remove-ConsulToken agent @kube").Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
+        shell.Ok("Remove-ConsulToken agent @kube -Force");
+        Assert.Equal(
+            "TokenInUse",
+            shell.Run("Get-ConsulToken @kube | Where-Object Secret | Remove-ConsulToken -Force").ErrorId
+        );
+        Assert.Equal(2, shell.Ok("Get-ConsulToken @kube").Output.Count);
+
+        void CreateToken(string name, string policy)
+        {
+            ns.Api.PutConsul("consul-0", "acl/policy", JsonSerializer.Serialize(new { Name = name, Rules = policy }));
+            ns.Api.PutConsul(
+                "consul-0",
+                "acl/token",
+                $$"""{"Description":"{{name}}","Policies":[{"Name":"{{name}}"}]}"""
+            );
+        }
     }
 }

@@ -13,6 +13,9 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
     private TokenPlace[]? places;
     private TokenPlace[]? persistedPlaces;
 
+    /// <summary>Whether to also revoke a token if the data folders of the servers cannot be read.</summary>
+    public bool Force { get; init; }
+
     /// <param name="name">A name from New-ConsulToken, an accessor ID, or a description.</param>
     /// <exception cref="ConsulPetsException">TokenNotFound, TokenInUse, and others.</exception>
     public async Task<TokenRemoval> PlanAsync(string name, CancellationToken cancellationToken)
@@ -162,19 +165,41 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
         string secret = await leader.ReadSecretAsync(token.AccessorID, cancellationToken);
         places ??= await ReadPlacesAsync(cancellationToken);
 
-        // An account without pods/exec must be able to revoke the token of an application.
-        bool isForApplication = named is { HasOwnPolicy: true, IsForDns: false };
-        persistedPlaces ??= isForApplication
-            ? await cluster.TryAsync("cannot read the tokens on the volumes", () =>
-                ReadPersistedPlacesAsync(cancellationToken)
-            )
-            : await ReadPersistedPlacesAsync(cancellationToken);
+        try
+        {
+            persistedPlaces ??= await ReadPersistedPlacesAsync(cancellationToken);
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        {
+            // An account without pods/exec must be able to revoke the token of an application.
+            bool isForApplication = named is { HasOwnPolicy: true, IsForDns: false };
+            cluster.OnVerbose?.Invoke($"cannot read the tokens on the volumes: {exception.Message}");
+            bool isUnchecked = !isForApplication && !Force && !places.Any(place => place.Contains(secret));
+            if (isUnchecked && await CanServeAsync(secret, cancellationToken))
+            {
+                throw TokenRules.RefuseUnchecked(token, exception).ToException(TokenNames.GetDisplayName(token));
+            }
+        }
+
         TokenPlace[] uses = [.. places.Concat(persistedPlaces ?? []).Where(place => place.Contains(secret))];
         TokenPlace? use = uses.FirstOrDefault(place =>
             !(named is { HasOwnPolicy: true, IsForDns: true } && place.CanBeForDns)
         );
         TokenRules.CheckRemoval(workload, token, use)?.Throw(TokenNames.GetDisplayName(token));
         return uses.Length > 0;
+    }
+
+    // A server uses a token to register its node, to answer DNS queries, or to replicate the ACLs.
+    private async Task<bool> CanServeAsync(string secret, CancellationToken cancellationToken)
+    {
+        IEnumerable<AclQuestion> questions = (set.Consul?.Members ?? [])
+            .Where(static member => member.IsServer)
+            .Select(static member => member.Name)
+            .Union(set.Pods.Select(static pod => pod.Name))
+            .Select(static node => new AclQuestion("node", node, "read"))
+            .Append(new AclQuestion("acl", string.Empty, "write"));
+        ConsulClient holder = leader.WithToken(secret);
+        return (await holder.AuthorizeAsync(questions, cancellationToken)).Contains(true);
     }
 
     private async Task<TokenPlace[]> ReadPlacesAsync(CancellationToken cancellationToken)

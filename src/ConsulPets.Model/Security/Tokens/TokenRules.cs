@@ -79,6 +79,15 @@ internal static class TokenRules
         );
     }
 
+    /// <param name="cause">Why the data folders of the servers cannot be read.</param>
+    public static PlanRefusal RefuseUnchecked(AclToken token, ConsulPetsException cause) =>
+        new(
+            cause.ErrorId,
+            $"The token '{TokenNames.GetDisplayName(token)}' has permissions that a server needs, "
+                + $"and the command cannot check whether a server uses it. {cause.Message}",
+            "If the token has leaked, or no server uses it, add -Force."
+        );
+
     /// <param name="place">Where the token is stored. Null if it was found nowhere.</param>
     public static PlanRefusal? CheckRemoval(ObservedWorkload workload, AclToken token, TokenPlace? place)
     {

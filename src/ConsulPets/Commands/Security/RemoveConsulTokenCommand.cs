@@ -23,11 +23,14 @@ public sealed class RemoveConsulTokenCommand : TokenCmdlet
     [Parameter(Mandatory = true, ParameterSetName = nameof(AccessorId), ValueFromPipelineByPropertyName = true)]
     public string? AccessorId { get; set; }
 
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, PetSetObservation set) = await OpenSetAsync("Removing a token of");
         TokenRules.CheckAcls(set)?.Throw(set.Workload.FullName);
-        var remover = new TokenRemover(cluster, set);
+        var remover = new TokenRemover(cluster, set) { Force = Force };
         foreach (string name in AccessorId is null ? Name : [AccessorId])
         {
             await ReportErrorsAsync(() => RemoveAsync(cluster, set.Workload, remover, name));
