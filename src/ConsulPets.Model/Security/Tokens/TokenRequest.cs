@@ -115,7 +115,7 @@ internal sealed partial record TokenRequest(string Name)
         {
             return Refuse(
                 "The name of a key or a service is empty.",
-                "Specify a name. To allow all keys, give New-ConsulToken: -Rules 'key_prefix \"\" { policy = \"read\" }'"
+                "Specify a name. To allow all keys, add: -Rules 'key_prefix \"\" { policy = \"read\" }'"
             );
         }
 
