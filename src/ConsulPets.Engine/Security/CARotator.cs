@@ -344,7 +344,6 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             case CARotationStep.Share:
                 isWritten = await applications.TryWriteAsync(
                     state.Observation.Set,
-                    decision.Target!,
                     storedCAs.ForClients,
                     cancellationToken
                 );

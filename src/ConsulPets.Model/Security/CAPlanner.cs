@@ -3,7 +3,7 @@ using ConsulPets.Stale;
 
 namespace ConsulPets.Security;
 
-/// <summary>A step of a CA rotation. Each is one request, except Reissue, and can be repeated.</summary>
+/// <summary>A step of a CA rotation. Each is one request, except Share and Reissue, and can be repeated.</summary>
 internal enum CARotationStep
 {
     /// <summary>Saves a new CA in the Secret of the current one, before anyone trusts it.</summary>
@@ -12,7 +12,7 @@ internal enum CARotationStep
     /// <summary>Adds the new CA to the certificates that servers or clients trust.</summary>
     Trust,
 
-    /// <summary>Copies the certificates that clients trust into the Secret of an application.</summary>
+    /// <summary>Copies the certificates that clients trust into the Secrets of applications.</summary>
     Share,
 
     /// <summary>Makes a server reload its files.</summary>
@@ -184,12 +184,9 @@ internal static class CAPlanner
             return CARotationStep.Trust;
         }
 
-        if (
-            observation.Applications.FirstOrDefault(static copy => copy is { CanWrite: true, IsCurrent: false }) is
-            { } copy
-        )
+        if (observation.Applications.Any(static copy => copy is { CanWrite: true, IsCurrent: false }))
         {
-            return new(CARotationStep.Share, copy.Secret.Path);
+            return CARotationStep.Share;
         }
 
         if (!rotation.NewCAIsIssuer)

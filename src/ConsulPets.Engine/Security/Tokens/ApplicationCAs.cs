@@ -8,6 +8,9 @@ namespace ConsulPets.Engine.Security;
 /// <summary>The copies of the CA certificates that New-ConsulToken has put into the Secrets of applications.</summary>
 internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload workload)
 {
+    // Enough to hide the distance to the API server, and few enough not to be throttled.
+    private const int ParallelRequests = 10;
+
     private List<ApplicationCA>? copies;
 
     /// <summary>Returns the copies. They are read once, because nothing else changes them during a rotation.</summary>
@@ -47,32 +50,40 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         ];
     }
 
-    /// <returns>False if another client has changed the Secret after it was read.</returns>
+    /// <summary>Writes the certificates into each copy that lacks them.</summary>
+    /// <returns>False if another client has changed a Secret after it was read.</returns>
     public async Task<bool> TryWriteAsync(
         PetSetObservation set,
-        string path,
         string certificates,
         CancellationToken cancellationToken
     )
     {
-        ApplicationCA copy = copies!.First(candidate => candidate.Secret.Path == path);
         var secrets = new TokenSecrets(cluster, set);
-        bool isWritten = await secrets.TryWriteAsync(
-            copy.Secret,
-            CreateEntries(certificates),
-            dryRun: false,
-            cancellationToken
-        );
-        ApplicationCA? currentCopy = await FindAsync(set, copy.Secret, certificates, cancellationToken);
-        copies = [.. copies!.Select(other => other.Secret.Path == path ? currentCopy : other).OfType<ApplicationCA>()];
-
-        // Kubernetes stores whole seconds, so a Pod that the user restarts at once would seem older than its Secret.
-        if (isWritten && copies.All(other => !other.CanWrite || other.Secret.Has(CreateEntries(certificates))))
+        Dictionary<string, string?> entries = CreateEntries(certificates);
+        copies = await ProcessAsync("writing", [.. copies!], WriteAsync, cancellationToken);
+        if (copies.Any(IsOutdated))
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
+            return false;
         }
 
-        return isWritten;
+        // Kubernetes stores whole seconds, so a Pod that the user restarts at once would seem older than its Secret.
+        await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
+        return true;
+
+        bool IsOutdated(ApplicationCA copy) => copy.CanWrite && !copy.Secret.Has(entries);
+
+        async Task<ApplicationCA?> WriteAsync(ApplicationCA copy)
+        {
+            if (!IsOutdated(copy))
+            {
+                return copy;
+            }
+
+            TokenSecret? secret = await secrets.ChangeAsync(copy.Secret, entries, dryRun: false, cancellationToken);
+            return secret is null
+                ? await FindAsync(set, copy.Secret, certificates, cancellationToken)
+                : new ApplicationCA(secret, CanWrite: true, Pods: null);
+        }
     }
 
     private static Dictionary<string, string?> CreateEntries(string certificates) =>
@@ -128,24 +139,64 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
         static bool IsLasting(ConsulPetsException exception) => !exception.EndsCommand && !exception.IsTemporary;
     }
 
-    private async Task<List<ApplicationCA>> FindAllAsync(
+    private Task<List<ApplicationCA>> FindAllAsync(
         PetSetObservation set,
         AclPolicy[] policies,
         string certificates,
         CancellationToken cancellationToken
     )
     {
-        var found = new List<ApplicationCA?>();
-        foreach (AclPolicy policy in policies.Where(static policy => TokenNames.FindName(policy) is not null))
+        TokenSecret[] secrets =
+        [
+            .. from policy in policies
+            let name = TokenNames.FindName(policy)
+            where name is not null
+            from namespaceName in TokenNames.GetSecretNamespaces(policy)
+            select new TokenSecret(namespaceName, name!),
+        ];
+        return ProcessAsync(
+            "reading",
+            secrets,
+            secret => FindAsync(set, secret, certificates, cancellationToken),
+            cancellationToken
+        );
+    }
+
+    // The Pods are listed last, so that the list has each Pod that has started before its Secret was written.
+    private async Task<List<ApplicationCA>> ProcessAsync<T>(
+        string activity,
+        T[] items,
+        Func<T, Task<ApplicationCA?>> process,
+        CancellationToken cancellationToken
+    )
+    {
+        var results = new List<ApplicationCA?>();
+        foreach (T[] batch in items.Chunk(ParallelRequests))
         {
-            foreach (string namespaceName in TokenNames.GetSecretNamespaces(policy))
+            cluster.OnWaiting?.Invoke(
+                FormattableString.Invariant(
+                    $"{activity} the Secrets of applications ({results.Count} of {items.Length})"
+                )
+            );
+            results.AddRange(await Task.WhenAll(batch.Select(process)));
+        }
+
+        var found = new List<ApplicationCA>();
+        foreach (var group in results.OfType<ApplicationCA>().GroupBy(static copy => copy.Secret.Namespace))
+        {
+            IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot list the Pods in {group.Key}", () =>
+                cluster.Api.ListAsync(KubernetesResource.Pods, group.Key, null, null, cancellationToken)
+            );
+            foreach (ApplicationCA copy in group)
             {
-                var secret = new TokenSecret(namespaceName, TokenNames.FindName(policy)!);
-                found.Add(await FindAsync(set, secret, certificates, cancellationToken));
+                List<ApplicationPod>? users = pods is null
+                    ? null
+                    : await FindUsersAsync(copy.Secret, pods, cancellationToken);
+                found.Add(copy with { Pods = users });
             }
         }
 
-        return [.. found.OfType<ApplicationCA>()];
+        return found;
     }
 
     private async Task<ApplicationCA?> FindAsync(
@@ -176,14 +227,15 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
             canWrite = false;
         }
 
-        IReadOnlyList<JsonElement>? pods = await cluster.TryAsync($"cannot find the Pods that use {secret.Path}", () =>
-            cluster.Api.ListAsync(KubernetesResource.Pods, secret.Namespace, null, null, cancellationToken)
-        );
-        if (pods is null)
-        {
-            return new ApplicationCA(secret, canWrite, Pods: null);
-        }
+        return new ApplicationCA(secret, canWrite, Pods: null);
+    }
 
+    private async Task<List<ApplicationPod>> FindUsersAsync(
+        TokenSecret secret,
+        IReadOnlyList<JsonElement> pods,
+        CancellationToken cancellationToken
+    )
+    {
         var users = new List<ApplicationPod>();
         IEnumerable<JsonElement> userPods = pods.Where(pod => IsActive(pod) && UsesCertificates(pod, secret.Name));
         foreach (IGrouping<MeshWorkload, JsonElement> owner in userPods.GroupBy(MeshPodReader.GetWorkload))
@@ -197,7 +249,7 @@ internal sealed class ApplicationCAs(ClusterConnection cluster, ObservedWorkload
             );
         }
 
-        return new ApplicationCA(secret, canWrite, users);
+        return users;
     }
 
     // A rollout skips Pods with OnDelete or below a partition. A deletion also works if the strategy cannot be read.

@@ -12,14 +12,15 @@ internal sealed class TokenSecrets(ClusterConnection cluster, PetSetObservation 
     public async Task<TokenSecret> ReadAsync(string namespaceName, string token, CancellationToken cancellationToken)
     {
         var secret = new TokenSecret(namespaceName, token);
-        if (
-            await new ServerSecret(cluster.Api, namespaceName, secret.Name).FindAsync(cancellationToken) is not { } json
-        )
-        {
-            return secret;
-        }
+        JsonElement? json = await new ServerSecret(cluster.Api, namespaceName, secret.Name).FindAsync(
+            cancellationToken
+        );
+        return json is null ? secret : Parse(secret, json.Value);
+    }
 
-        bool hasLabel = json.Labels().GetValueOrDefault(TokenNames.SecretLabel) == token;
+    private TokenSecret Parse(TokenSecret secret, JsonElement json)
+    {
+        bool hasLabel = json.Labels().GetValueOrDefault(TokenNames.SecretLabel) == secret.Token;
         bool isOfSet = json.Annotations().GetValueOrDefault(TokenNames.SetAnnotation) == workload.FullName;
         return secret with
         {
@@ -90,39 +91,54 @@ internal sealed class TokenSecrets(ClusterConnection cluster, PetSetObservation 
         CancellationToken cancellationToken
     )
     {
-        KubernetesResource resource = KubernetesResource.Secrets;
-        var metadata = new JsonObject
-        {
-            ["name"] = secret.Name,
-            ["namespace"] = secret.Namespace,
-            ["labels"] = new JsonObject { [TokenNames.SecretLabel] = secret.Token },
-            ["annotations"] = new JsonObject { [TokenNames.SetAnnotation] = workload.FullName },
-        };
-        var json = new JsonObject
-        {
-            ["apiVersion"] = "v1",
-            ["kind"] = resource.Kind,
-            ["metadata"] = metadata,
-        };
         if (secret.Uid is not null)
         {
-            metadata["resourceVersion"] = secret.Version;
-            json["data"] = SecretData.Encode(entries);
-            return await cluster.Api.MergeAsync(
-                resource,
-                secret.Namespace,
-                secret.Name,
-                json,
-                dryRun,
-                cancellationToken
-            )
-                is not null;
+            return await ChangeAsync(secret, entries, dryRun, cancellationToken) is not null;
         }
 
+        KubernetesResource resource = KubernetesResource.Secrets;
+        JsonObject json = CreateManifest(secret);
         json["type"] = "Opaque";
         json["data"] = SecretData.Encode(entries.Where(static entry => entry.Value is not null));
         return dryRun
             ? await cluster.Api.DryRunCreateAsync(resource, json, cancellationToken) is not null
             : await cluster.Api.TryCreateAsync(resource, json, cancellationToken);
     }
+
+    /// <summary>Like <see cref="TryWriteAsync"/>, for a Secret that exists.</summary>
+    /// <returns>The changed Secret. Null if another client has changed it after it was read.</returns>
+    public async Task<TokenSecret?> ChangeAsync(
+        TokenSecret secret,
+        IReadOnlyDictionary<string, string?> entries,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonObject patch = CreateManifest(secret);
+        patch["metadata"]!["resourceVersion"] = secret.Version;
+        patch["data"] = SecretData.Encode(entries);
+        JsonElement? json = await cluster.Api.MergeAsync(
+            KubernetesResource.Secrets,
+            secret.Namespace,
+            secret.Name,
+            patch,
+            dryRun,
+            cancellationToken
+        );
+        return json is null ? null : Parse(secret, json.Value);
+    }
+
+    private JsonObject CreateManifest(TokenSecret secret) =>
+        new()
+        {
+            ["apiVersion"] = "v1",
+            ["kind"] = KubernetesResource.Secrets.Kind,
+            ["metadata"] = new JsonObject
+            {
+                ["name"] = secret.Name,
+                ["namespace"] = secret.Namespace,
+                ["labels"] = new JsonObject { [TokenNames.SecretLabel] = secret.Token },
+                ["annotations"] = new JsonObject { [TokenNames.SetAnnotation] = workload.FullName },
+            },
+        };
 }
