@@ -157,6 +157,21 @@ internal sealed partial class ConsulClient
         return (token.Deserialize<AclToken>()!, token.Text("SecretID"));
     }
 
+    /// <summary>Creates a token with all permissions, unless a token has that secret.</summary>
+    public async Task CreateManagementTokenAsync(string setName, string secret, CancellationToken cancellationToken)
+    {
+        string description = $"Management token of {setName}";
+        try
+        {
+            await CreateTokenAsync(description, AclPolicy.ManagementID, null, secret, cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+            when (exception.Message.Contains("SecretID is already in use", StringComparison.Ordinal))
+        {
+            // Another command or a new leader was faster.
+        }
+    }
+
     /// <summary>Takes all permissions from a token. A new leader does not change a token that exists.</summary>
     public Task DisableTokenAsync(AclToken token, CancellationToken cancellationToken) =>
         PutAclObjectAsync($"token/{token.AccessorID}", new { token.Description, token.Local }, cancellationToken);

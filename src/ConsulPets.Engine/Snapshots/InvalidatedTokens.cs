@@ -1,18 +1,25 @@
+using ConsulPets.Security;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>
-/// Finds the ACL tokens that a restore of all data invalidates. A failed read never fails the restore.
+/// Finds the ACL tokens that a restore of all data invalidates or brings back. A failed read never fails the
+/// restore.
 /// </summary>
 internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObservation set)
 {
     private const string GlobalTokensNote = "The primary datacenter keeps the global tokens.";
 
-    // Servers create the management token of their configuration again, with another accessor ID.
-    private string? recreatedAccessor;
+    private const string ReturningTokensNote =
+        "Each token that was deleted since the snapshot returns, unless ConsulPets has revoked that token.";
 
-    /// <summary>Returns the note for the plan. Null if no token is known to become invalid.</summary>
+    private readonly TokenKeeper keeper = new(cluster, set.Workload);
+
+    // The management tokens in the configuration and in the Secret are created again, with other accessor IDs.
+    private readonly Dictionary<string, string?> recreatedAccessorsBySecret = [];
+
+    /// <summary>Returns the note for the plan. Null if no token is known to change.</summary>
     public async Task<string?> PlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
         // Without ACLs, the request fails.
@@ -30,7 +37,7 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
             return "The restore invalidates each local ACL token that the snapshot lacks. " + GlobalTokensNote;
         }
 
-        recreatedAccessor = await cluster.ReadOptionalAsync(FindRecreatedAccessorAsync, cancellationToken);
+        await cluster.RunOptionalAsync(FindRecreatedTokensAsync, cancellationToken);
         IEnumerable<AclToken>? tokens = await new LargeReader(cluster, set).ReadOptionalAsync(
             "tokens",
             static sizes => sizes.UncountedList,
@@ -40,20 +47,26 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
         const string GeneralNote = "The restore invalidates each ACL token that the snapshot lacks.";
         if (tokens is null)
         {
-            return GeneralNote;
+            return $"{GeneralNote} {ReturningTokensNote}";
         }
 
         if (request.Snapshot.Checksum is not null)
         {
-            return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), isRestored: false);
+            return await CompareWithFileAsync(tokens, request.Path, cancellationToken);
         }
 
         // Before the prompt, only the time of a backup is known.
         IEnumerable<AclToken> olderTokens = tokens.Where(token =>
             request.Snapshot.Time is not { } time || token.CreateTime <= time
         );
-        string? note = Describe(tokens, olderTokens, isRestored: false);
-        return note is null ? GeneralNote : $"{note} A backup of another set also lacks the older tokens.";
+        string? note = Describe(
+            GetNames(tokens),
+            olderTokens.Select(static token => token.AccessorID),
+            isRestored: false
+        );
+        return note is null
+            ? $"{GeneralNote} {ReturningTokensNote}"
+            : $"{note} A backup of another set also lacks the older tokens. {ReturningTokensNote}";
     }
 
     /// <summary>Returns the line for the result. Null if no token is known to be invalidated.</summary>
@@ -86,7 +99,37 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
             return null;
         }
 
-        return Describe(tokens, await ReadFileAsync(request.Path, cancellationToken), isRestored: true);
+        List<SavedToken>? savedTokens = await ReadFileAsync(request.Path, cancellationToken);
+        return Describe(GetNames(tokens), savedTokens?.Select(static token => token.Accessor), isRestored: true);
+    }
+
+    private async Task<string?> CompareWithFileAsync(
+        IEnumerable<AclToken> tokens,
+        string path,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await ReadFileAsync(path, cancellationToken) is not { } savedTokens)
+        {
+            return null;
+        }
+
+        RevokedTokens revoked = await cluster.ReadOptionalAsync(keeper.FindRecordAsync, cancellationToken)
+            ?? RevokedTokens.None;
+        HashSet<string> accessors = [.. tokens.Select(static token => token.AccessorID)];
+        IEnumerable<SavedToken> returningTokens =
+            from token in savedTokens
+            where !accessors.Contains(token.Accessor) && !recreatedAccessorsBySecret.ContainsKey(token.Secret)
+            where !revoked.Contains(token.Secret)
+            where token.ExpirationTime is null || token.ExpirationTime > set.ObservedAt
+            select token;
+        string?[] notes =
+        [
+            Describe(GetNames(tokens), savedTokens.Select(static token => token.Accessor), isRestored: false),
+            RestoreRules.DescribeReturningTokens(GetNames(returningTokens)),
+        ];
+        string note = string.Join(' ', notes.OfType<string>());
+        return note.Length == 0 ? null : note;
     }
 
     private async Task<bool> IsSecondaryAsync(CancellationToken cancellationToken)
@@ -102,42 +145,38 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
         return otherPrimary is not null;
     }
 
-    private async Task<string?> FindRecreatedAccessorAsync(CancellationToken cancellationToken)
+    private async Task FindRecreatedTokensAsync(CancellationToken cancellationToken)
     {
-        var credentials = new PetSetCredentials(cluster.Api, set.Workload);
-        string? secret = await credentials.FindInitialTokenAsync(cancellationToken);
-        return secret is null ? null : await cluster.Agent(set).FindAccessorAsync(secret, cancellationToken);
+        string?[] secrets =
+        [
+            await new PetSetCredentials(cluster.Api, set.Workload).FindInitialTokenAsync(cancellationToken),
+            await keeper.FindKeptTokenAsync(set, cancellationToken),
+        ];
+        foreach (string secret in secrets.OfType<string>().Distinct())
+        {
+            recreatedAccessorsBySecret[secret] = await cluster.Agent(set).FindAccessorAsync(secret, cancellationToken);
+        }
     }
 
-    private string? Describe(IEnumerable<AclToken> tokens, IEnumerable<AclToken>? savedTokens, bool isRestored) =>
-        savedTokens is null
+    private static IEnumerable<(string, string?)> GetNames(IEnumerable<AclToken> tokens) =>
+        tokens.Select(static token => (token.AccessorID, token.Description));
+
+    private static IEnumerable<(string, string?)> GetNames(IEnumerable<SavedToken> tokens) =>
+        tokens.Select(static (string, string?) (token) => (token.Accessor, token.Description));
+
+    private string? Describe(
+        IEnumerable<(string, string?)> tokens,
+        IEnumerable<string>? savedAccessors,
+        bool isRestored
+    ) =>
+        savedAccessors is null
             ? null
             : RestoreRules.DescribeInvalidatedTokens(
-                tokens.Select(static token => (token.AccessorID, token.Description)),
-                [recreatedAccessor, .. savedTokens.Select(static token => token.AccessorID)],
+                tokens,
+                [.. recreatedAccessorsBySecret.Values, .. savedAccessors],
                 isRestored
             );
 
-    private Task<List<AclToken>?> ReadFileAsync(string path, CancellationToken cancellationToken)
-    {
-        var tokens = new List<AclToken>();
-        return cluster.TryAsync($"cannot read the tokens in {path}", async () =>
-        {
-            using FileStream file = SnapshotFile.Open(path);
-            SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Add);
-            return content.Problem is null ? tokens : null;
-        });
-
-        void Add(byte type, MessagePackReader reader)
-        {
-            if (type != SnapshotRecordType.Token)
-            {
-                reader.Skip();
-                return;
-            }
-
-            RecordFields record = RecordFields.Read(type, reader, withFingerprint: true);
-            tokens.Add(new AclToken(record["AccessorID"], record["Description"], Local: false, CreateTime: default));
-        }
-    }
+    private Task<List<SavedToken>?> ReadFileAsync(string path, CancellationToken cancellationToken) =>
+        cluster.TryAsync($"cannot read the tokens in {path}", () => SavedToken.ReadAllAsync(path, cancellationToken));
 }

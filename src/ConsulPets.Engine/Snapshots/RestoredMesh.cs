@@ -55,8 +55,14 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     {
         MeshView currentMesh = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
 
+        string? keptToken = await cluster.ReadOptionalAsync(
+            timeoutToken => new TokenKeeper(cluster, set.Workload).FindKeptTokenAsync(set, timeoutToken),
+            cancellationToken
+        );
+
         // A set of this module gets its token back from its configuration.
-        string? token = set.Workload.IsCreatedByModule
+        bool keepsAccess = set.Workload.IsCreatedByModule || keptToken is not null;
+        string? token = keepsAccess
             ? null
             : await cluster.ReadOptionalAsync(
                 timeoutToken => cluster.Agent(set).FindTokenSecretAsync(timeoutToken),

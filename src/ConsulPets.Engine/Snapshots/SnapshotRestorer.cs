@@ -1,4 +1,5 @@
 using ConsulPets.Raft;
+using ConsulPets.Security;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
@@ -8,6 +9,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     : PlannedChange<RestoreStep, RestoreObservation>(cluster, workload, "The restore of")
 {
     private readonly RestoredTokens tokens = new(cluster, workload);
+    private readonly TokenKeeper keeper = new(cluster, workload);
     private RestoreProgress progress = new() { KnownState = FindRestoreState(workload) };
     private DataLoss? loss;
 
@@ -77,15 +79,28 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             cancellationToken
         );
         var observation = new RestoreObservation { Set = set, State = state };
-        if (state is null || ConsulPreconditions.Check(set) is not null)
+        if (state is null)
+        {
+            return observation;
+        }
+
+        if (await keeper.NeedsManagementTokenAsync(set, state, request, cancellationToken))
+        {
+            observation = observation with { NeedsManagementToken = true };
+        }
+
+        if (ConsulPreconditions.Check(set) is not null)
         {
             return observation;
         }
 
         ConsulClient leader = GetLeaderClient(set);
+        (string Run, long Index)? marker = await leader.FindKeyAsync(RestoreState.Marker, cancellationToken);
+        bool isRestored = marker?.Run != state.Run;
         return observation with
         {
-            Marker = await leader.FindKeyAsync(RestoreState.Marker, cancellationToken),
+            Marker = marker,
+            HasTokensToRevoke = isRestored && await keeper.HasTokensToRevokeAsync(set, state, cancellationToken),
             Autopilot = await leader.ReadAutopilotConfigurationAsync(stale: false, cancellationToken),
             Nodes = await leader.ReadCatalogNodesAsync(cancellationToken),
         };
@@ -122,6 +137,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     private async Task WriteAsync(RestoreStep step, RestoreObservation observation, CancellationToken cancellationToken)
     {
         PetSetObservation set = observation.Set;
+        if (step == RestoreStep.RecreateToken)
+        {
+            // The leader can be unknown until then.
+            await keeper.RecreateAsync(set, observation.State!, request.Path, cancellationToken);
+            return;
+        }
+
         ConsulClient leader = GetLeaderClient(set);
         switch (step)
         {
@@ -140,6 +162,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await tokens.RememberTokensAsync(leader, cancellationToken);
                 break;
             case RestoreStep.Record:
+                string? keptToken = await keeper.FindKeptTokenAsync(set, cancellationToken);
                 await leader.PutKeyAsync(RestoreState.Marker, request.Run, cancellationToken);
                 var state = new RestoreState
                 {
@@ -149,6 +172,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                     Checksum = request.Snapshot.Checksum,
                     Previous = $"{request.PreviousPath} on {Environment.MachineName}",
                     KeepsLoss = loss?.IsRepairedBy(request.Time) is false ? true : null,
+                    TokenHash = keptToken is null ? null : RevokedTokens.Hash(keptToken),
                 };
                 await WriteStateAsync(state, cancellationToken);
                 break;
@@ -161,9 +185,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
 
                 progress = progress with { IsConfirmed = true };
                 break;
+            case RestoreStep.RevokeTokens:
+                await keeper.RevokeAsync(leader, observation.State!, cancellationToken);
+                break;
             case RestoreStep.Compare:
+                SnapshotContent expected = await keeper.ExcludeRevokedAsync(request, cancellationToken);
                 SnapshotContent data = await SnapshotTester.ReadAsync(leader, cancellationToken);
-                if (RestoreRules.DescribeMissingRecords(request.Snapshot, data) is { Count: > 0 } missingRecords)
+                if (RestoreRules.DescribeMissingRecords(expected, data) is { Count: > 0 } missingRecords)
                 {
                     OnMissing?.Invoke(string.Join(", ", missingRecords));
                 }

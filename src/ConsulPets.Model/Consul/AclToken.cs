@@ -10,6 +10,8 @@ internal sealed record AclToken(string AccessorID, string? Description, bool Loc
     /// <summary>The auth method whose login has created the token. Null for other tokens.</summary>
     public string? AuthMethod { get; init; }
 
+    public bool IsManagement => Policies.Any(static policy => policy.ID == AclPolicy.ManagementID);
+
     public IReadOnlyList<AclLink> Policies
     {
         get;

@@ -57,6 +57,12 @@ internal sealed record RestoreObservation
     /// </summary>
     public (string Run, long Index)? Marker { get; init; }
 
+    /// <summary>Whether the restore has removed a management token that this run can replace.</summary>
+    public bool NeedsManagementToken { get; init; }
+
+    /// <summary>Whether the restored data can contain tokens that were revoked.</summary>
+    public bool HasTokensToRevoke { get; init; }
+
     public AutopilotConfiguration? Autopilot { get; init; }
 
     public IReadOnlyList<CatalogNode> Nodes { get; init; } = [];

@@ -17,6 +17,12 @@ internal enum RestoreStep
     /// <summary>Sends the snapshot to the leader.</summary>
     Restore,
 
+    /// <summary>Creates the management token in the set's Secret again, and continues with it.</summary>
+    RecreateToken,
+
+    /// <summary>Revokes the tokens again that the snapshot has brought back.</summary>
+    RevokeTokens,
+
     /// <summary>Compares the data with the snapshot.</summary>
     Compare,
 
@@ -71,6 +77,11 @@ internal static class RestoreOutline
 
         int voterCount = set.Consul?.Peers?.Count(static peer => peer.IsVoter) ?? set.Workload.Replicas;
         int minQuorum = RaftQuorum.Majority(voterCount);
+        if (set.Consul is { HasAcls: true })
+        {
+            AddStep("revoke tokens again in", name, "if ConsulPets has revoked them since the snapshot");
+        }
+
         AddStep("compare the data of", name, "with the snapshot");
         AddStep("set Autopilot's MinQuorum for", name, string.Create(CultureInfo.InvariantCulture, $"to {minQuorum}"));
         AddStep("correct the catalog entries of", name, "if they are outdated");

@@ -61,6 +61,11 @@ internal static class RestorePlanner
             return fileRefusal;
         }
 
+        if (observation.NeedsManagementToken)
+        {
+            return RestoreStep.RecreateToken;
+        }
+
         if (ConsulPreconditions.Check(set) is { } preconditionRefusal)
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
@@ -94,7 +99,7 @@ internal static class RestorePlanner
         }
     }
 
-    private static bool IsDenied(PetSetObservation set) =>
+    public static bool IsDenied(PetSetObservation set) =>
         set
             is { ConsulRefusal: not null }
                 or { ConsulFailure.ErrorId: ErrorId.TokenNotYetValid }
@@ -133,6 +138,11 @@ internal static class RestorePlanner
     )
     {
         PetSetObservation set = observation.Set;
+        if (observation.HasTokensToRevoke)
+        {
+            return RestoreStep.RevokeTokens;
+        }
+
         if (!progress.ExecutedSteps.Contains(RestoreStep.Compare) && observation.State!.IsForSnapshot(request.Snapshot))
         {
             return RestoreStep.Compare;

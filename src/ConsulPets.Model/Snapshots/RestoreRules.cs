@@ -88,14 +88,7 @@ internal static class RestoreRules
         bool isRestored
     )
     {
-        string[] names =
-        [
-            .. from token in tokens
-            where !keptAccessors.Contains(token.Accessor)
-            select string.IsNullOrEmpty(token.Description)
-                ? token.Accessor
-                : $"{token.Accessor} ({SecretPatterns.Hide(token.Description)})",
-        ];
+        string[] names = NameTokens(tokens.Where(token => !keptAccessors.Contains(token.Accessor)));
         string verb = isRestored ? "has invalidated" : "invalidates";
         return names.Length == 0
             ? null
@@ -103,6 +96,24 @@ internal static class RestoreRules
                 + "Agents and applications need a new token if theirs has one of these accessor IDs: "
                 + $"{Phrases.List(names, maxNames: 10)}.";
     }
+
+    /// <summary>Returns the note about the ACL tokens that a restore makes valid. Null if there are none.</summary>
+    public static string? DescribeReturningTokens(IEnumerable<(string Accessor, string? Description)> tokens)
+    {
+        string[] names = NameTokens(tokens);
+        return names.Length == 0
+            ? null
+            : $"The restore brings back {Phrases.Count(names.Length, "ACL token")} that Consul refuses now, "
+                + $"and that ConsulPets has not recorded as revoked: {Phrases.List(names, maxNames: 10)}.";
+    }
+
+    private static string[] NameTokens(IEnumerable<(string Accessor, string? Description)> tokens) =>
+        [
+            .. from token in tokens
+            select string.IsNullOrEmpty(token.Description)
+                ? token.Accessor
+                : $"{token.Accessor} ({SecretPatterns.Hide(token.Description)})",
+        ];
 
     /// <summary>Returns the note about the services of client agents. Null if the set has no agents.</summary>
     public static string? DescribeAgentDelay(PetSetObservation set)

@@ -35,6 +35,9 @@ internal sealed record RestoreState
     /// <summary>True if the snapshot is from after a loss, so that the restore does not end that finding.</summary>
     public bool? KeepsLoss { get; init; }
 
+    /// <summary>The hash of the management token in the set's Secret, if the restore keeps that token.</summary>
+    public string? TokenHash { get; init; }
+
     /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
     public bool IsForSnapshot(SnapshotContent snapshot) =>
         snapshot.Problem is null

@@ -33,12 +33,9 @@ public sealed class MeshScenario(ITestOutputHelper output)
         using var mesh = new ChartMesh(ns, output);
         mesh.Install();
         mesh.Run(Save);
-        string token = ns.Api.Secret("consul-bootstrap-acl-token", "token");
         mesh.Remove();
         mesh.Install();
-        Assert.Matches("lacks the token of this command.*cannot log in", Plan(mesh));
-        Assert.Equal("TokenNotRestored", mesh.Shell.Run(Restore).ErrorId);
-        ns.Api.Patch("secrets", "consul-bootstrap-acl-token", $$$"""{"stringData":{"token":"{{{token}}}"}}""");
+        Assert.Matches("cannot log in", Plan(mesh));
         mesh.RunPrintedCommands(mesh.Run(Restore));
         mesh.AssertWorks();
 

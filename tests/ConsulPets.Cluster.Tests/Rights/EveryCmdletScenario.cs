@@ -242,7 +242,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
         Assert.DoesNotContain(
             ns.Api.Names("statefulsets", "services", "configmaps", "secrets", "persistentvolumeclaims"),
-            static name => name.StartsWith("consul", StringComparison.Ordinal)
+            static name => name.StartsWith("consul", StringComparison.Ordinal) && name != "consul-revoked-tokens"
         );
     }
 

@@ -93,6 +93,21 @@ public sealed class ManagementTokenScenario
         Assert.Contains("has not changed", shell.Show($"{Rotate} @kube"), StringComparison.Ordinal);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Run_after_a_kill_waits_for_the_restart_of_the_only_server(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "restarting");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {ShortTimers}");
+        string previous = ns.Api.ConsulToken("consul")!;
+        List<string> writes = KilledProcess.RunToEnd(ns, Rotate, "RestartInPlace");
+        Assert.Equal("RestartInPlace", writes[^1]);
+
+        shell.Ok($"{Rotate} @kube");
+
+        AssertRefused(ns, ["consul-0"], previous);
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsHelm = true)]
     public void Servers_of_the_chart_get_the_new_token_on_their_volumes(ClusterKind cluster)
     {

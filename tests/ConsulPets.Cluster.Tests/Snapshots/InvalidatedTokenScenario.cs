@@ -32,7 +32,7 @@ public sealed class InvalidatedTokenScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Plan_names_the_token_of_the_Secret_if_the_servers_do_not_create_it(ClusterKind cluster)
+    public void Token_of_the_Secret_stays_valid_although_the_servers_do_not_create_it(ClusterKind cluster)
     {
         const string Policies = """{"Policies":[{"Name":"global-management"}]}""";
         using var ns = new TestNamespace(cluster, "stored");
@@ -43,8 +43,10 @@ public sealed class InvalidatedTokenScenario
         ns.Api.Patch("secrets", "consul-token", $$$"""{"stringData":{"token":"{{{token.At("SecretID")}}}"}}""");
 
         string plan = shell.Show("$saved | Restore-ConsulSnapshot -SkipTest -WhatIf");
+        shell.Ok($"$saved | Restore-ConsulSnapshot -SkipTest -PreviousPath '{ns.Folder}'");
 
-        Assert.Matches($"invalidates 1 ACL token.*{token.At("AccessorID")}", plan);
+        Assert.DoesNotContain("invalidates", plan, StringComparison.Ordinal);
+        Assert.Equal(200, ns.Api.ConsulStatus("consul-0", "acl/tokens", $"{token.At("SecretID")}"));
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
@@ -64,13 +66,12 @@ public sealed class InvalidatedTokenScenario
 
         string backupPlan = shell.Show($"$backup | {Restore} -WhatIf");
         string filePlan = shell.Show($"$saved | {Restore} -Token $token -WhatIf");
-        Assert.Equal("TokenNotRestored", shell.Run($"$saved | {Restore} -Token $token").ErrorId);
-        string result = shell.Show($"$saved | {Restore}");
+        string result = shell.Show($"$saved | {Restore} -Token $token");
 
         Assert.Multiple(
             () => Assert.Matches("invalidates each ACL token", backupPlan),
             () => Assert.Matches($"invalidates 1 ACL token.*{token.At("AccessorID")}", filePlan),
-            () => Assert.Matches("has invalidated each ACL token.*Compare-ConsulSnapshot", result)
+            () => Assert.Matches($"has invalidated 1 ACL token.*{token.At("AccessorID")}", result)
         );
     }
 }

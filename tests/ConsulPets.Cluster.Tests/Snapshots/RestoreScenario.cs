@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
@@ -98,7 +97,7 @@ public sealed class RestoreScenario
     }
 
     [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
-    public void Snapshot_of_another_installation_names_the_token_and_the_Secret(ClusterKind cluster)
+    public void Snapshot_of_another_installation_keeps_the_token_in_the_Secret(ClusterKind cluster)
     {
         using var old = new TestNamespace(cluster, "old");
         using Shell source = old.OperatorShell();
@@ -111,14 +110,9 @@ public sealed class RestoreScenario
             $"Restore-ConsulSnapshot '{file}' consul-server @kube -SkipTest -PreviousPath "
             + $"'{ns.Folder}' -TimeoutSeconds 60";
 
-        ShellResult locked = shell.Run(command);
+        string result = shell.Show(command);
 
-        Assert.Equal("TokenNotRestored", locked.ErrorId);
-        Assert.Matches("is restored.* the Secret 'consul-bootstrap-acl-token'", locked.Errors[0].Exception.Message);
-        shell.Set("token", new NetworkCredential(string.Empty, old.Api.ConsulToken("consul")).SecurePassword);
-        Assert.Matches(
-            @"Restored [\s\S]*the Secret 'consul-bootstrap-acl-token'.*kubectl patch",
-            shell.Show($"{command} -Token $token")
-        );
+        Assert.Matches(@"Restored [\s\S]*brought back 1 management token", result);
+        Assert.Equal(200, ns.Api.ConsulStatus("consul-server-0", "acl/tokens", ns.Api.ConsulToken(HelmRelease.Set)!));
     }
 }

@@ -9,9 +9,9 @@ internal static class SecretData
 {
     /// <summary>Returns the decoded value of an entry in a Secret; null if it is missing or empty.</summary>
     public static string? FindEntry(JsonElement secret, string entry) =>
-        secret.Map("data").GetValueOrDefault(entry) is { Length: > 0 } data
-            ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
-            : null;
+        secret.Map("data").GetValueOrDefault(entry) is { Length: > 0 } data ? Decode(data) : null;
+
+    public static string Decode(string data) => Encoding.UTF8.GetString(Convert.FromBase64String(data));
 
     /// <summary>Returns the secret part of the servers' configuration.</summary>
     public static JsonObject ParseConfiguration(JsonElement secret) =>

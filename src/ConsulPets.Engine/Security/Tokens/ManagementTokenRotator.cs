@@ -11,6 +11,8 @@ namespace ConsulPets.Engine.Security;
 /// </summary>
 internal sealed class ManagementTokenRotator(ClusterConnection cluster, ObservedWorkload workload, TimeSpan timeout)
 {
+    private static readonly TimeSpan MaxRestartTime = TimeSpan.FromMinutes(1);
+
     private readonly ManagementTokenStore store = new(cluster.Api, workload);
 
     private CredentialReference Reference => workload.Credentials.Token!;
@@ -31,6 +33,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
         if (stored is { Previous: [_, ..], Next: null })
         {
             cluster.Route?.ReplaceToken(stored.Current);
+            await WaitForRestartedServerAsync(cancellationToken);
         }
 
         PetSetObservation set = await ObserveAsync(cancellationToken);
@@ -88,6 +91,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
             cluster.Route?.ReplaceToken(nextToken);
         }
 
+        await new RevokedTokenStore(cluster, workload).AddReplacedAsync(cluster.Agent(set), stored, cancellationToken);
         await ReplaceOnServersAsync(set, stored, cancellationToken);
         await ForEachPreviousAsync(set, "Disable", (agent, token) => agent.DisableTokenAsync(token, cancellationToken));
         if (initialToken is not null && !stored.AreRestarted)
@@ -198,8 +202,7 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
         ConsulClient leader = cluster.Agent(workload, ReadOrder.PreferLeader(set));
         if (await leader.FindTokenBySecretAsync(secret, cancellationToken) is null)
         {
-            string description = $"Management token of {workload.FullName}";
-            await leader.CreateTokenAsync(description, AclPolicy.ManagementID, null, secret, cancellationToken);
+            await leader.CreateManagementTokenAsync(workload.FullName, secret, cancellationToken);
             cluster.OnWritten?.Invoke($"Create {workload.Name}");
         }
 
@@ -284,6 +287,31 @@ internal sealed class ManagementTokenRotator(ClusterConnection cluster, Observed
             where mount.Text("name") == volume.Text("name")
             select mount.Text("mountPath"),
         ];
+
+    // An interrupted run can have stopped the only server, which starts again by itself. If the wait ends without a
+    // leader, the next observation says why.
+    private async Task WaitForRestartedServerAsync(CancellationToken cancellationToken)
+    {
+        if (workload.Replicas != 1)
+        {
+            return;
+        }
+
+        var waiter = new ClusterWaiter(cluster.Clock, MaxRestartTime)
+        {
+            OnWaiting = cluster.OnWaiting,
+            PollInterval = static () => TimeSpan.FromSeconds(1),
+        };
+        await waiter.TryWaitAsync(FindWaitReasonAsync, cancellationToken);
+
+        async Task<string?> FindWaitReasonAsync()
+        {
+            var options = new ConsulReadOptions(ToleratesRefusal: true);
+            PetSetObservation set = await cluster.Observer.ObserveAsync(workload, options, cancellationToken);
+            bool isStarted = WaitRules.Evaluate(WaitCondition.Stable, set).IsMet && !TokenRules.IsInLegacyMode(set);
+            return isStarted ? null : "the only server is starting";
+        }
+    }
 
     private async Task<PetSetObservation> ObserveAsync(CancellationToken cancellationToken)
     {

@@ -5,11 +5,11 @@ namespace ConsulPets.Engine.Security;
 /// <summary>Finds the tokens in the settings of the servers that were replaced or deleted.</summary>
 internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObservation set)
 {
-    /// <returns>Null if the set has no Secret with a token.</returns>
+    /// <returns>Null if the set has no ACLs.</returns>
     public async Task<ObservedServerTokens?> ReadAsync(CancellationToken cancellationToken)
     {
         ObservedWorkload workload = set.Workload;
-        if (workload.Credentials.Token is null || set.Consul is not { HasAcls: true })
+        if (set.Consul is not { HasAcls: true })
         {
             return null;
         }
@@ -18,10 +18,13 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
         Task<StoredToken?> storedRead = new ManagementTokenStore(cluster.Api, workload).FindAsync(cancellationToken);
         Task<string?> initialRead = credentials.FindInitialTokenAsync(cancellationToken);
         Task<string?> dnsRead = credentials.FindDnsTokenAsync(cancellationToken);
-        await Task.WhenAll(storedRead, initialRead, dnsRead);
+        Task<Result<IReadOnlyList<AclToken>>> revivedRead = TolerantRead.RunAsync(() =>
+            FindRevivedAsync(cancellationToken)
+        );
+        await Task.WhenAll(storedRead, initialRead, dnsRead, revivedRead);
         if (await storedRead is not { } stored)
         {
-            return null;
+            return new ObservedServerTokens { RevivedTokens = await revivedRead };
         }
 
         // New-ConsulPetSet stores the same token in both places. Other settings can have a second one on purpose.
@@ -39,6 +42,7 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
             CanReviveOtherToken = otherToken is not null && (isOwnSet || await IsDeletedAsync(otherToken)),
             LacksDnsToken = lacksDnsToken,
             ServersWithoutDns = serversWithoutDns ?? [],
+            RevivedTokens = await revivedRead,
         };
 
         async Task<bool> IsDeletedAsync(string secret)
@@ -52,5 +56,23 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
     {
         DnsAccess dns = await DnsAccess.OpenAsync(cluster, set, cancellationToken);
         return await dns.FindSilentServersAsync([.. ReadOrder.GetHealthyPods(set)], cancellationToken);
+    }
+
+    private async Task<IReadOnlyList<AclToken>?> FindRevivedAsync(CancellationToken cancellationToken)
+    {
+        RevokedTokens revoked = await new RevokedTokenStore(cluster, set.Workload).ReadAsync(cancellationToken);
+        if (revoked.IsEmpty || set.Consul is not { HasLeader: true })
+        {
+            return null;
+        }
+
+        ObservedPod pod = ReadOrder.PreferFollower(set);
+        var (tokens, _) = await new LargeReader(cluster, set).ReadAsync(
+            pod,
+            static sizes => sizes.UncountedList,
+            agent => agent.ReadTokensAsync(string.Empty, stale: true, cancellationToken),
+            cancellationToken
+        );
+        return await RevokedTokenStore.FindRevivedAsync(cluster.Agent(set, pod), revoked, tokens, cancellationToken);
     }
 }

@@ -82,7 +82,7 @@ internal sealed class TokenCreator(ClusterConnection cluster, PetSetObservation 
 
         foreach (AclToken replacedToken in plan.ReplacedTokens)
         {
-            await leader.DeleteTokenAsync(replacedToken.AccessorID, cancellationToken);
+            await new RevokedTokenStore(cluster, set.Workload).RevokeAsync(leader, replacedToken, cancellationToken);
             cluster.OnWritten?.Invoke($"Revoke {replacedToken.AccessorID}");
         }
 

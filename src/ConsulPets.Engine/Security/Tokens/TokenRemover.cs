@@ -89,7 +89,7 @@ internal sealed class TokenRemover(ClusterConnection cluster, PetSetObservation 
 
         foreach (AclToken token in removal.Tokens)
         {
-            await leader.DeleteTokenAsync(token.AccessorID, cancellationToken);
+            await new RevokedTokenStore(cluster, set.Workload).RevokeAsync(leader, token, cancellationToken);
             cluster.OnWritten?.Invoke($"Revoke {token.AccessorID}");
         }
 

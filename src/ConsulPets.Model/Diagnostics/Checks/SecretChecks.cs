@@ -37,6 +37,16 @@ internal static class SecretChecks
             return tokenVerdict;
         }
 
+        Result<IReadOnlyList<AclToken>>? revivedTokens = subject.Surroundings.ServerTokens.IfRead()?.RevivedTokens;
+        if (revivedTokens?.IfRead() is [var firstToken, ..] tokens)
+        {
+            return CheckVerdict.Warning(
+                $"Consul accepts {Phrases.Count(tokens.Count, "revoked token")} again, as after 'consul snapshot "
+                    + $"restore': {Phrases.List([.. tokens.Select(static token => token.AccessorID)])}.",
+                new Suggestion.Show($"Remove-ConsulToken {firstToken.AccessorID} {subject.Name} -WhatIf")
+            );
+        }
+
         if (workload.Protection is { } stages)
         {
             return CheckVerdict.Warning(
@@ -52,7 +62,8 @@ internal static class SecretChecks
                         + "Protect-ConsulPetSet turns them on while the servers run."
                     : "No security feature is waiting to be enforced."
             )
-            .NameUnread("whether a feature was turned off", subject.Surroundings.Setups);
+            .NameUnread("whether a feature was turned off", subject.Surroundings.Setups)
+            .NameUnread("whether a revoked token works", revivedTokens?.Failure is not null);
     }
 
     private static CheckVerdict? CheckManagementToken(CheckSubject subject)

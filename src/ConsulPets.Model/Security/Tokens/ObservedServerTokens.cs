@@ -14,4 +14,7 @@ internal sealed record ObservedServerTokens
 
     /// <summary>The healthy servers that answer no DNS query, although the settings have a valid token.</summary>
     public IReadOnlyList<string> ServersWithoutDns { get; init; } = [];
+
+    /// <summary>The revoked tokens that Consul accepts again.</summary>
+    public Result<IReadOnlyList<AclToken>> RevivedTokens { get; init; } = new(ObservedFailure.NotApplicable);
 }
