@@ -48,6 +48,7 @@ public sealed partial class SecretSearch(ClusterApi api)
         [
             .. api.List("secrets")
                 .Where(static secret => secret.GetProperty("type").GetString() == "Opaque")
+                .Where(static secret => !HasOnlyPublicIds(secret))
                 .SelectMany(DecodeValues)
                 .Concat(api.SecretsRead)
                 .SelectMany(GetSearchTerms)
@@ -77,6 +78,10 @@ public sealed partial class SecretSearch(ClusterApi api)
             .. api.Names("pods").Select(pod => ($"the log of {pod}", api.Log(pod))),
             .. output.Select(static text => ("the output of a command", text)),
         ];
+
+    // The record of revoked tokens has their accessor IDs, which commands print.
+    private static bool HasOnlyPublicIds(JsonElement secret) =>
+        ClusterApi.NameOf(secret).EndsWith("-revoked-tokens", StringComparison.Ordinal);
 
     private static IEnumerable<string> DecodeValues(JsonElement secret) =>
         secret.TryGetProperty("data", out JsonElement data)
