@@ -37,11 +37,12 @@ public sealed class RevokedTokenScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", OneServer);
         (string accessor, _) = CreateToken(ns);
-        string file = Path.Combine(ns.Folder, "old.snap");
-        shell.Ok($"Save-ConsulSnapshot consul '{file}' @kube; Remove-ConsulToken {accessor} @kube");
+        const string SnapshotPath = "/consul/data/old.snap";
+        ns.Consul("consul-0", "snapshot", "save", SnapshotPath);
+        shell.Ok($"Remove-ConsulToken {accessor} @kube");
         Assert.NotEqual("Warning", CheckProtection().Text("Result"));
 
-        ns.Consul("consul-0", "snapshot", "restore", file);
+        ns.Consul("consul-0", "snapshot", "restore", SnapshotPath);
 
         shell.WaitUntilStable();
         PSObject check = CheckProtection();
