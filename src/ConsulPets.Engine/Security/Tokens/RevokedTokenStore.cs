@@ -94,12 +94,17 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
         };
         try
         {
-            bool isWritten = false;
-            while (!isWritten)
+            // Another command can create the Secret between the first two requests.
+            bool isWritten =
+                await MergeAsync() || await cluster.Api.TryCreateAsync(resource, manifest, cancellationToken);
+            if (!isWritten && !await MergeAsync())
             {
-                isWritten =
-                    await cluster.Api.TryMergeAsync(resource, workload.Namespace, Name, manifest, cancellationToken)
-                    || await cluster.Api.TryCreateAsync(resource, manifest, cancellationToken);
+                throw new ConsulPetsException(
+                    ErrorId.KubernetesConflict,
+                    $"Another client has deleted the Secret '{Name}' while the command wrote it.",
+                    "Run the command again.",
+                    workload.FullName
+                );
             }
         }
         catch (ConsulPetsException exception)
@@ -111,5 +116,8 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
                     + $"older snapshot. {exception.Message}"
             );
         }
+
+        Task<bool> MergeAsync() =>
+            cluster.Api.TryMergeAsync(resource, workload.Namespace, Name, manifest, cancellationToken);
     }
 }
