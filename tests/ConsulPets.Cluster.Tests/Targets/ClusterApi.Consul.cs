@@ -52,8 +52,8 @@ public sealed partial class ClusterApi
     }
 
     /// <summary>
-    /// Sends one request to the agent of a Pod, and returns the response, or null if it is empty, or if the request fails
-    /// or takes too long.
+    /// Sends one request to the agent of a Pod, and returns the response, or null if it is empty, or if the request
+    /// fails or takes too long.
     /// </summary>
     public JsonElement? TrySendToConsul(
         HttpMethod method,
