@@ -202,7 +202,13 @@ public class PetSetProjectionTests
             .Where(static type => type.Name.StartsWith("Consul", StringComparison.Ordinal) || type == typeof(StalePet))
             .Where(static type => !typeof(Exception).IsAssignableFrom(type))
             .SelectMany(static type => type.GetProperties());
-        Type[] severities = [typeof(CheckResult), typeof(ConsulLogLevel), typeof(ConsulServiceStatus)];
+        Type[] severities =
+        [
+            typeof(CheckResult),
+            typeof(ConsulLogLevel),
+            typeof(ConsulServiceStatus),
+            typeof(ConsulTokenResult),
+        ];
         Assert.DoesNotContain(properties, property =>
         {
             Type type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;

@@ -25,7 +25,9 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
             new HashSet<string>([
                 .. (string[])
                     ["Restart", "Reset", "Resize", "Resume", "Update", "Undo", "RemoveStale", "SetMinQuorum", "Show"],
-                .. Enum.GetNames<RestoreStep>(),
+                // The simulated sets have no Secret with a token, and no record of revoked ones.
+                .. Enum.GetNames<RestoreStep>()
+                    .Except([nameof(RestoreStep.RecreateToken), nameof(RestoreStep.RevokeTokens)]),
                 "restored",
                 nameof(ErrorId.SnapshotNotRestored),
                 nameof(ErrorId.SnapshotNotSupported),
