@@ -68,6 +68,7 @@ public sealed class ForeignSecretsScenario
                 "$result, limited: $($env:CONSUL_HTTP_TOKEN -eq $limited)"
             }
             $limited = (New-ConsulToken shop prod -ReadKey shop/).Token | ConvertFrom-SecureString -AsPlainText
+            $stronger = (New-ConsulToken all prod -WriteKey shop/).Token
             "null: $(Show-Error { Set-ConsulKey a 1 -PetSet prod -Token $unset })"
 
             $env:CONSUL_HTTP_TOKEN = ''
@@ -83,6 +84,9 @@ public sealed class ForeignSecretsScenario
 
             $env:CONSUL_HTTP_TOKEN = $limited
             "own: $(Show-Export)"
+            Disconnect-ConsulPetSet -All
+            $null = Connect-ConsulPetSet prod -Token $stronger
+            "after a session: $(Show-Export)"
             Disconnect-ConsulPetSet -All
             $env:CONSUL_HTTP_ADDR = '127.0.0.1:1'
             "other address: $(Show-Export)"
@@ -108,6 +112,7 @@ public sealed class ForeignSecretsScenario
             "empty file: TokenRequired.*",
             "not set: ok",
             "own: ok, limited: True",
+            "after a session: ok, limited: True",
             "other address: TokenRequired.*, limited: True",
             "specified: ok, limited: True",
             "again: ok, limited: True",

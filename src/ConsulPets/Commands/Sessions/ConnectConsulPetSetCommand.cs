@@ -55,12 +55,17 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         await WriteAsync(session.ToSession());
     }
 
-    // The token of a session comes before those in the environment and in the Secret of the set.
+    // The token of a session comes before the one in the set's Secret, but does not replace one that the user has set.
     private SessionRequest KeepTokenOfOpenSession(SessionRequest request)
     {
         ObservedWorkload set = request.Workload;
         PetSetSession? session = PetSetSessions.FindForSet(RunspaceId, request.Connection, set.Namespace, set.Name);
         if (request.IsTokenSpecified || session?.Request is not { IsTokenSpecified: true, Token: { } token })
+        {
+            return request;
+        }
+
+        if (!session.HasSetEnvironment && HasUserSetToken())
         {
             return request;
         }
