@@ -202,10 +202,16 @@ internal static class RestorePlanner
         string retryAdvice = secret is null
             ? "Run the command again, and specify that token with -Token. "
             : "Store that token in the Secret or specify it with -Token, and run the command again. ";
+        string? keptTokenAdvice = state.TokenHash is null
+            ? null
+            : $"First leave the Secret unchanged, and restore '{state.File}' again, which creates its token again. "
+                + "Continue with the next steps only if that fails too. ";
         return new PlanRefusal(
             ErrorId.TokenNotRestored,
             $"{outcome} Consul no longer accepts the token of this command{tokenLocation}.",
-            "You need a management token of the installation that saved the snapshot, such as its bootstrap token. "
+            keptTokenAdvice
+                + "You need a management token of the installation that saved the snapshot, "
+                + "such as its bootstrap token. "
                 + retryAdvice
                 + ConsulPreconditions.NewTokenAdvice
         );
