@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace ConsulPets.Engine.Consul;
 
 // Consul sees the API server's address behind the proxy, and 127.0.0.1 behind a port-forward.
@@ -39,10 +41,10 @@ internal sealed partial class PodRoute
         Task<HttpResponseMessage?> attempt = TryWriteAsync(usePortForward, request, cancellationToken);
         await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // With a token, Consul decides what the account can change. Without one, the role is the only protection
-        // against a write by mistake.
+        // With ACLs and a token, Consul decides what the account can change. Otherwise, the role is the only
+        // protection against a write by mistake.
         bool canRepeat = hasToken && request.Content is not { Headers.ContentLength: null };
-        if (canRepeat && !usePortForward && IsForbidden(attempt) && await CanForwardAsync(cancellationToken))
+        if (canRepeat && !usePortForward && IsForbidden(attempt) && await CanForwardToAclsAsync(cancellationToken))
         {
             usePortForward = true;
             writesUsePortForward = true;
@@ -78,6 +80,19 @@ internal sealed partial class PodRoute
             RefusesBothRoutes = true,
         };
         throw cause.ToError(podName, LoopbackAdvice);
+    }
+
+    private async Task<bool> CanForwardToAclsAsync(CancellationToken cancellationToken)
+    {
+        if (!await CanForwardAsync(cancellationToken))
+        {
+            return false;
+        }
+
+        // The path lacks an ID, so the agent answers without a leader: with status 401 if it has no ACLs.
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Client.BaseAddress!, "v1/acl/token/"));
+        using HttpResponseMessage response = await SendAsync(usePortForward: true, request, cancellationToken);
+        return response.StatusCode != HttpStatusCode.Unauthorized;
     }
 
     // Consul checks its address as that of a write, and then treats it as a read.

@@ -76,6 +76,7 @@ public sealed class PodRouteTests : FakeClusterTest
     public async Task Forbidden_writes_with_a_token_take_the_port_forward(int length)
     {
         Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        agent.On("GET", "/v1/acl/token/", 400, "Missing token ID");
         agent.On("PUT", "/v1/(kv/a|txn)", 200, "true");
 
         Assert.Equal(200, (await SendAsync("PUT", "limited", new string('x', length))).Status);
@@ -83,6 +84,15 @@ public sealed class PodRouteTests : FakeClusterTest
 
         Assert.Single(Lab.Server.Writes);
         Assert.Equal(length, agent.Writes.First(static write => write.Path == "/v1/kv/a").Body.Length);
+    }
+
+    [Fact]
+    public async Task Forbidden_write_to_servers_without_ACLs_does_not_take_a_port_forward()
+    {
+        Lab.Server.On("PUT", Proxy, static call => call.StatusAsync(403, "Forbidden", Denial));
+        agent.On("GET", "/v1/acl/token/", 401, "ACL support disabled");
+        await FailsAsync(ErrorId.KubernetesForbidden, () => SendAsync("PUT", "limited"));
+        Assert.Empty(agent.Writes);
     }
 
     [Fact]
