@@ -34,7 +34,7 @@ public sealed class BadHelmValueScenario
         set.WaitForBackOff(set.Servers[2]);
         Assert.Equal("RollbackNeedsHelm", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
 
-        set.Admin.Ok(TestRelease.CreateAlias(Helm.Programs[0]));
+        TestRelease.UseHelm(set.Admin, Helm.Programs[0]);
         set.Admin.Ok($"Undo-ConsulRelease consul @kube -Namespace {set.Ns.Name}");
         set.AssertHealthy();
     }

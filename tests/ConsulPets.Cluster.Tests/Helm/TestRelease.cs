@@ -61,7 +61,7 @@ internal sealed class TestRelease : IDisposable
                 ["*-Consul*:Namespace"] = ns.Name,
             }
         );
-        shell.Ok(CreateAlias(program));
+        UseHelm(shell, program);
         return shell;
     }
 
@@ -111,7 +111,7 @@ internal sealed class TestRelease : IDisposable
     public string? RunAndKill(string command, IEnumerable<string> skippedWrites) =>
         KilledProcess.Run(
             Namespace,
-            $"{CreateAlias(program)}; $chart = '{chart}'; {command} -Namespace {Namespace.Name}",
+            $"${{alias:helm}} = (Get-Command '{program}').Path; $chart = '{chart}'; {command} -Namespace {Namespace.Name}",
             skippedWrites,
             Namespace.Cluster.AdminKubeConfig
         );
@@ -122,5 +122,5 @@ internal sealed class TestRelease : IDisposable
         Namespace.Dispose();
     }
 
-    public static string CreateAlias(string program) => $"${{alias:global:helm}} = (Get-Command '{program}').Path";
+    public static void UseHelm(Shell shell, string program) => shell.Set("alias:helm", program);
 }

@@ -23,7 +23,7 @@ internal sealed partial class ChartMesh : IDisposable
         (this.ns, this.output, kubectl, helm) = (ns, output, new(ns), new(ns, Helm.Programs[0]));
         Shell = ns.NewShell(ns.Cluster.AdminKubeConfig);
         Shell.Set("chart", Chart);
-        Shell.Ok(TestRelease.CreateAlias(Helm.Programs[0]));
+        TestRelease.UseHelm(Shell, Helm.Programs[0]);
         Shell.Set("file", Path.Combine(ns.Folder, "saved.snap"));
         Shell.Set(
             "PSDefaultParameterValues",
