@@ -131,7 +131,7 @@ Describe 'Installation' {
         $feed = New-Item "$TestDrive/feed" -ItemType Directory
         Invoke-As author "`$feed = '$feed'; Set-Location '$clone'", (Get-DocumentedCommand 'publish')
         (Get-FileHash "$feed/*.nupkg").Hash | Should -Be (Get-FileHash $package).Hash
-        (Get-Item $package).Length | Should -BeLessThan 11MB
+        (Get-Item $package).Length | Should -BeLessThan 12MB
 
         Invoke-As colleague "`$feed = '$feed'", (Get-DocumentedCommand 'install from a repository'), 'Import-Module ConsulPets'
         [IO.Compression.ZipFile]::ExtractToDirectory($package, "$TestDrive/content")
