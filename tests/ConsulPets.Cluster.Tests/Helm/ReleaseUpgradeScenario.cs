@@ -158,12 +158,17 @@ public sealed class ReleaseUpgradeScenario
         Assert.Empty(release.Namespace.ReplacedPods(uids));
     }
 
-    internal static string ReadLogLevel(TestRelease release) =>
-        Assert.Single(
-            release
-                .Servers.Select(server => release.Api.GetConsul(server, "agent/self").At("DebugConfig"))
-                .Select(static settings => settings.TryGetProperty("Logging", out var logging) ? logging : settings)
-                .Select(static settings => settings.At("LogLevel").GetString()!.ToLowerInvariant())
-                .Distinct()
-        );
+    // Consul 1.8 reports the level of its start also after a reload. All versions log requests only from "debug" on.
+    internal static string ReadLogLevel(TestRelease release)
+    {
+        string marker = $"{Guid.NewGuid():n}";
+        var kubectl = new Kubectl(release.Namespace);
+        return Assert.Single(release.Servers.Select(ReadLevel).Distinct());
+
+        string ReadLevel(string server)
+        {
+            release.Api.GetConsul(server, $"status/peers?marker={marker}");
+            return kubectl.Run($"logs {server}").Contains(marker, StringComparison.Ordinal) ? "debug" : "info";
+        }
+    }
 }
