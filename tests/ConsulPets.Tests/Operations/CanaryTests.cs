@@ -120,6 +120,11 @@ public sealed class CanaryTests : RevisionsTest
     private void Pause()
     {
         AddRevision(New, Settings, "consul-2");
+
+        // It has no kubelet either, which would run and delete the Pod that checks the image.
+        Server.On("POST", ".*/default/pods", static call =>
+            call.Request.IsDryRun ? call.AnswerAsync(call.Json(), 201) : call.StatusAsync(403, "Forbidden", "forbidden")
+        );
         Shell.Ok($"{Update} @kube -StopAfter consul-2 -Confirm:$false -Force");
     }
 }
