@@ -6,7 +6,6 @@ public sealed class ReleaseUpgradeScenario
     private const string Update = TestRelease.Update;
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    [Trait(Tier.Trait, Tier.CI)]
     public void Runbook_upgrades_and_rolls_back_without_a_new_Pod_or_a_lost_lock(ClusterKind cluster)
     {
         using var release = new TestRelease(cluster, "release");
