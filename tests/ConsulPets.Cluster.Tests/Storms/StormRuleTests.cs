@@ -31,7 +31,7 @@ public sealed class StormRuleTests
             .Where(name => !scripts.Split(' ').Contains(name));
 
         // These only write files, keys, or tokens. The storm's own clients use the management token, and the restarts
-        // of its replacement are those of Restart-ConsulPetSet.
+        // of its replacement are those of Restart-ConsulPetSet. The storm's set is not a Helm release.
         Assert.Equal(
             [
                 "Export-ConsulKey",
@@ -43,7 +43,9 @@ public sealed class StormRuleTests
                 "Remove-ConsulToken",
                 "Save-ConsulDiagnostic",
                 "Set-ConsulKey",
+                "Undo-ConsulRelease",
                 "Update-ConsulManagementToken",
+                "Update-ConsulRelease",
             ],
             missing.Order()
         );
