@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>Upgrades and rollbacks with a real Helm, on the fixture chart.</summary>
@@ -6,6 +8,7 @@ public sealed class ReleaseUpgradeScenario
     private const string Update = TestRelease.Update;
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Runbook_upgrades_and_rolls_back_without_a_new_Pod_or_a_lost_lock(ClusterKind cluster)
     {
         using var release = new TestRelease(cluster, "release");
@@ -17,27 +20,40 @@ public sealed class ReleaseUpgradeScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         shell.Set("values", release.WriteValues(ns.Cluster.OtherConsulImage, "secured: true\ncomponents: true"));
         shell.Set("version", "1.0.0");
+        HashSet<string> keptServers = [.. HelmRelease.Servers];
 
-        shell.Ok(RunbookScenario.Block("helm.md", "upgrade"));
+        Restart("upgrade");
 
         release.AssertComplete(ns.Cluster.OtherConsulImage);
         Assert.DoesNotContain("policyVersion", release.Helm.Run("get values consul"), StringComparison.Ordinal);
 
-        shell.Ok(RunbookScenario.Block("helm.md", "rollback"));
+        Restart("rollback");
 
         release.AssertComplete(ns.Cluster.ConsulImage);
 
         shell.Ok(RunbookScenario.Block("helm.md", "set"));
 
         Assert.Equal("debug", ReadLogLevel(release));
-        Assert.All(HelmRelease.Servers, server => Assert.Equal(uids[server], ns.Api.PodUids()[server]));
-        Assert.Equal(3, ns.Api.GetConsul(HelmRelease.Servers[0], "session/list").GetArrayLength());
+        Assert.All(keptServers, server => Assert.Equal(uids[server], ns.Api.PodUids()[server]));
+        JsonElement sessions = ns.Api.GetConsul(HelmRelease.Servers[0], "session/list");
+        Assert.Superset(keptServers, sessions.EnumerateArray().Select(static one => $"{one.At("Node")}").ToHashSet());
         data.AssertOnEveryServer(HelmRelease.Set);
 
         // Neither the Job of a rollback nor a field of the module is in the way of a plain upgrade.
         shell.Ok("Undo-ConsulRelease consul");
         string images = $"global.image={ns.Cluster.OtherConsulImage},global.imageK8S={ns.Cluster.OtherConsulImage}";
         release.Helm.Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set {images}");
+
+        void Restart(string block)
+        {
+            // A leader that cannot transfer leadership gets a new Pod.
+            if (!ns.Cluster.TransfersLeadership)
+            {
+                keptServers.Remove(shell.One($"Get-ConsulPetSet {HelmRelease.Set}").Text("Leader"));
+            }
+
+            shell.Ok(RunbookScenario.Block("helm.md", block));
+        }
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
@@ -70,7 +86,9 @@ public sealed class ReleaseUpgradeScenario
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Hook_that_needs_the_new_servers_succeeds(ClusterKind cluster)
     {
-        const string Hook = "until curl -s consul-server:8500/v1/agent/self | grep -q rack; do sleep 1; done";
+        const string Hook =
+            "for i in $(seq 120); do curl -s consul-server:8500/v1/agent/self | grep -q rack && exit; sleep 1; done; "
+            + "exit 1";
         using var release = new TestRelease(cluster, "hook");
         release.Install("server.replicas=1");
 
