@@ -36,9 +36,8 @@ public sealed class RecoveryTokenScenario
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
 
         shell.Ok($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}'");
-        helm.Run($"{upgrade} --set server.updatePartition=99,server.bootstrapExpect=0");
-        shell.Ok("Update-ConsulPetSet consul-server @kube");
-        helm.Run($"{upgrade} --set server.updatePartition=0");
+        using Shell adminShell = TestRelease.CreateShell(ns, Helm.Programs[0]);
+        adminShell.Ok($"{TestRelease.Update} -Set @{{ 'server.bootstrapExpect' = 0 }}", ("chart", HelmRelease.Chart));
 
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(
