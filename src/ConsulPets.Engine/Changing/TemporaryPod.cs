@@ -85,8 +85,19 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
         );
         try
         {
+            long startedAt = cluster.Clock.GetTimestamp();
             while (!await new PodCreator(cluster, namespaceName).TryCreateAsync(pod, cancellationToken))
             {
+                if (cluster.Clock.GetElapsedTime(startedAt) > StartTimeout)
+                {
+                    throw new ConsulPetsException(
+                        ErrorId.WaitTimedOut,
+                        $"The Pod '{name}' of an interrupted command still exists, although it was deleted.",
+                        "Check the node and the finalizers of that Pod. When the Pod is gone, run the command again.",
+                        $"{namespaceName}/{name}"
+                    );
+                }
+
                 cluster.OnWaiting?.Invoke($"deleting the Pod {name} of an interrupted command");
                 await DeleteAsync(namespaceName, name, cancellationToken);
                 await events.WaitForNextAsync(StuckTimeout, cancellationToken);
