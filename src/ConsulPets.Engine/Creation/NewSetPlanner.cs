@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Creation;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Security;
@@ -61,6 +62,7 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
             specification,
             options,
             deletesData,
+            manifest is null ? await CheckJoinedSetAsync(specification, cancellationToken) : null,
             cancellationToken
         );
         if (deletesData && manifest is null && !specification.Security.HasAnyFeature)
@@ -118,10 +120,30 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
         };
     }
 
+    // Returns the name of the set that the servers join, or null if it is unknown.
+    private async Task<string?> CheckJoinedSetAsync(
+        PetSetSpecification specification,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await new JoinedSetReader(cluster, specification).FindAsync(cancellationToken) is not { } joinedSet)
+        {
+            return null;
+        }
+
+        JsonObject configuration = ServerConfigText.Parse(NewServerConfiguration.Build(specification));
+        ServerSetup settings = TemplateSetup.Flatten([configuration]);
+        joinedSet
+            .Check(specification.Name, PeerSettings.Parse(settings, specification.Security.GossipEncryption))
+            ?.Throw($"{specification.Namespace}/{specification.Name}");
+        return joinedSet.FullName;
+    }
+
     private async Task<IReadOnlyList<string>> FindLeftoverSecretsAsync(
         PetSetSpecification specification,
         CreationOptions options,
         bool deletesData,
+        string? joinedSet,
         CancellationToken cancellationToken
     )
     {
@@ -136,6 +158,7 @@ internal sealed class NewSetPlanner(ClusterConnection cluster)
             specification,
             deletesData ? [] : secrets,
             options.CA is not null,
+            joinedSet,
             cancellationToken
         );
         return secrets;

@@ -59,15 +59,17 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
     }
 
     /// <summary>
-    /// Throws an exception if the Secrets of a new set would keep it from joining the other datacenter.
+    /// Throws an exception if the Secrets of a new set would keep it from joining the other servers.
     /// </summary>
     /// <param name="existingSecrets">The Secrets that the set has from an earlier run.</param>
     /// <param name="hasCA">Whether the user specified a CA as files.</param>
+    /// <param name="joinedSet">The existing set that the servers join. Null if none is known.</param>
     public async Task CheckAsync(
         KubernetesApi api,
         PetSetSpecification set,
         IReadOnlyList<string> existingSecrets,
         bool hasCA,
+        string? joinedSet,
         CancellationToken cancellationToken
     )
     {
@@ -102,13 +104,14 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
                 .Select(static requirement => requirement.Argument),
         ];
         string? primary = NewServerConfiguration.FindOtherPrimary(set);
-        if (primary is not null && missingArguments.Length > 0)
+        if ((primary ?? joinedSet) is not null && missingArguments.Length > 0)
         {
+            string others = primary is null ? $"'{joinedSet}'" : $"the primary datacenter '{primary}'";
             throw new ConsulPetsException(
                 ErrorId.PrimarySecretsRequired,
-                $"'{set.Name}' cannot join the primary datacenter '{primary}' with newly generated secrets, "
-                    + "because it needs the secrets of the primary.",
-                "Add these parameters, and replace NAME with the name of the primary's pet set: "
+                $"'{set.Name}' cannot join {others} with newly generated secrets, "
+                    + "because it needs the secrets of those servers.",
+                "Add these parameters, and replace NAME with the name of their pet set: "
                     + $"{string.Join(' ', missingArguments)}",
                 set.Name
             );

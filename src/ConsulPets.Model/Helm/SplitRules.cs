@@ -17,10 +17,10 @@ internal static class SplitRules
         ServerSetup settings
     )
     {
-        Peer updated = Describe(next, settings);
+        var updated = PeerSettings.Parse(next, settings);
         (string Problem, string Advice)?[] conflicts =
         [
-            .. servers.Select(server => FindConflict(Describe(server, settings), updated, workload.Replicas)),
+            .. servers.Select(server => FindConflict(PeerSettings.Parse(server, settings), updated, workload.Replicas)),
         ];
 
         // If one server agrees with the change, the servers are already split, and the change joins them again.
@@ -36,7 +36,11 @@ internal static class SplitRules
         );
     }
 
-    private static (string Problem, string Advice)? FindConflict(Peer present, Peer updated, int replicas)
+    private static (string Problem, string Advice)? FindConflict(
+        PeerSettings present,
+        PeerSettings updated,
+        int replicas
+    )
     {
         if (present.Datacenter != updated.Datacenter)
         {
@@ -81,52 +85,5 @@ internal static class SplitRules
         }
 
         return null;
-    }
-
-    private static Peer Describe(ServerSetup setup, ServerSetup settings)
-    {
-        ServerSetup source = setup.HasConfiguration ? setup : settings;
-        bool hasKey =
-            Find("encrypt") is not null
-            || setup.Values.Keys.Any(static key => key.Name.Contains("env[GOSSIP_KEY]", StringComparison.Ordinal));
-        var gossip = new Encryption(
-            Understands: hasKey,
-            Sends: hasKey && Find("encrypt_verify_outgoing") != "false",
-            Requires: hasKey && Find("encrypt_verify_incoming") != "false"
-        );
-        bool verifiesNames = Find("tls.internal_rpc.verify_server_hostname", "verify_server_hostname") == "true";
-        var tls = new Encryption(
-            Understands: FindForRpc("cert_file") is not null,
-            Sends: verifiesNames || FindForRpc("verify_outgoing") == "true",
-            Requires: FindForRpc("verify_incoming") == "true"
-        );
-        string datacenter = Find("datacenter")?.ToLowerInvariant() ?? "dc1";
-        return new Peer(datacenter, Find("domain")?.TrimEnd('.') ?? "consul", gossip, tls, verifiesNames)
-        {
-            HasAcls = Find("acl.enabled") == "true",
-            DeniesByDefault = Find("acl.enabled") == "true" && Find("acl.default_policy") == "deny",
-        };
-
-        string? FindForRpc(string name) =>
-            Find($"tls.internal_rpc.{name}", $"{name}_rpc", $"tls.defaults.{name}", name);
-
-        string? Find(params string[] paths) =>
-            paths
-                .Select(path => source[new SetupKey(SetupKey.Configuration, path)])
-                .FirstOrDefault(static value => value is not null);
-    }
-
-    private sealed record Peer(string Datacenter, string Domain, Encryption Gossip, Encryption Tls, bool VerifiesNames)
-    {
-        public bool HasAcls { get; init; }
-
-        public bool DeniesByDefault { get; init; }
-    }
-
-    private sealed record Encryption(bool Understands, bool Sends, bool Requires)
-    {
-        public bool CanTalkTo(Encryption other) => Accepts(other) && other.Accepts(this);
-
-        private bool Accepts(Encryption sender) => sender.Sends ? Understands : !Requires;
     }
 }

@@ -64,10 +64,51 @@ public sealed class DefaultSecurityTests : FakeShellTest
     [Theory]
     [InlineData("-CASecret first-ca", "gossip tls acl agents")]
     [InlineData("-GossipKeySecret first-server-secrets", "gossip tls acl agents")]
-    [InlineData("-Insecure -CASecret first-ca -ServerConfig @{ retry_join = @('first') }", "tls")]
+    [InlineData("-Insecure -CASecret first-ca -ServerConfig @{ retry_join = @('10.0.0.1') }", "tls")]
     public void Secret_changes_only_its_own_protection(string parameters, string expected)
     {
         Shell.Ok($"New-ConsulPetSet first @kube; New-ConsulPetSet other {parameters} @kube");
+
+        Assert.Equal(expected, ReadProtections("other"));
+    }
+
+    [Theory]
+    [InlineData("", "-Insecure", "retry_join = @('first')", "gossip encryption, TLS, and ACLs")]
+    [InlineData("", "-Insecure -CASecret first-ca", "retry_join = @('first-0.first.default.svc')", "and ACLs")]
+    [InlineData("-Insecure -Acl", "-Insecure", "retry_join_wan = @('first:8302')", "have ACLs")]
+    [InlineData("-Insecure", "-Secure", "retry_join = @('first')", "gossip encryption, TLS, and ACLs")]
+    [InlineData("", "-Secure", "retry_join = @('first')", "newly generated secrets")]
+    public void Servers_that_could_not_join_the_others_are_refused(
+        string first,
+        string second,
+        string join,
+        string expected
+    )
+    {
+        Shell.Ok($"New-ConsulPetSet first {first} @kube");
+        int writes = Server.Writes.Count;
+
+        ShellResult result = Shell.Run($"New-ConsulPetSet other {second} -ServerConfig @{{ {join} }} @kube");
+
+        Assert.Equal("PrimarySecretsRequired", result.ErrorId);
+        Assert.Contains(expected, $"{result.Errors[0]}", StringComparison.Ordinal);
+        Assert.Equal(writes, Server.Writes.Count);
+    }
+
+    [Theory]
+    [InlineData("-Insecure -Tls", "-Insecure -CASecret first-ca", "first", "tls")]
+    [InlineData("-Insecure -Acl", "-Insecure -PrimaryTokenSecret first-token", "first", "acl")]
+    [InlineData("", "-Insecure", "first.elsewhere.svc", "")]
+    public void Servers_join_others_that_match_or_are_unknown(
+        string first,
+        string second,
+        string address,
+        string expected
+    )
+    {
+        Shell.Ok($"New-ConsulPetSet first {first} @kube");
+
+        Shell.Ok($"New-ConsulPetSet other {second} -ServerConfig @{{ retry_join = @('{address}') }} @kube");
 
         Assert.Equal(expected, ReadProtections("other"));
     }

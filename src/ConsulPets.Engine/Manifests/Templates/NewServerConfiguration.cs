@@ -123,15 +123,18 @@ internal static class NewServerConfiguration
         FindValue(ServerConfigText.Parse(settings ?? "{}"), "acl.enabled") == "true";
 
     /// <summary>Returns whether the user's settings connect the servers to those of another set.</summary>
-    public static bool JoinsOtherServers(PetSetSpecification specification)
+    public static bool JoinsOtherServers(PetSetSpecification specification) =>
+        FindOtherPrimary(specification) is not null
+        || GetJoinAddresses(specification).Any(address => !IsOwnService(address, specification));
+
+    /// <summary>Returns the addresses that the user's settings join, also in other datacenters.</summary>
+    public static IEnumerable<string> GetJoinAddresses(PetSetSpecification specification)
     {
         JsonObject settings = ServerConfigText.Parse(specification.ServerConfigJson ?? "{}");
         string[] joinSettings = ["retry_join", "retry_join_wan", "start_join", "start_join_wan"];
-        IEnumerable<string> addresses = joinSettings
+        return joinSettings
             .SelectMany(name => settings[name] as JsonArray ?? [])
             .Select(static address => $"{address}");
-        return FindOtherPrimary(specification) is not null
-            || addresses.Any(address => !IsOwnService(address, specification));
     }
 
     /// <summary>
