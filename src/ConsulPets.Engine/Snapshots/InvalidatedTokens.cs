@@ -114,8 +114,10 @@ internal sealed class InvalidatedTokens(ClusterConnection cluster, PetSetObserva
             return null;
         }
 
-        RevokedTokens revoked = await cluster.ReadOptionalAsync(keeper.FindRecordAsync, cancellationToken)
-            ?? RevokedTokens.None;
+        RevokedTokens revoked = await cluster.ReadOptionalAsync(
+            deadline => keeper.FindRecordAsync(set, deadline),
+            cancellationToken
+        ) ?? RevokedTokens.None;
         HashSet<string> accessors = [.. tokens.Select(static token => token.AccessorID)];
         IEnumerable<SavedToken> returningTokens =
             from token in savedTokens

@@ -84,7 +84,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             return observation;
         }
 
-        if (await keeper.NeedsManagementTokenAsync(set, state, request, cancellationToken))
+        if (await keeper.CanRecreateAsync(set, state, request, cancellationToken))
         {
             observation = observation with { NeedsManagementToken = true };
         }

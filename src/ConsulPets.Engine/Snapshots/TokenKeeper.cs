@@ -16,6 +16,7 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
     private string? revokedRun;
 
     private RevokedTokens revoked = RevokedTokens.None;
+    private List<SavedToken>? savedTokens;
 
     /// <summary>
     /// Returns the token in the set's Secret if the restore keeps it. A token that is not known to have had all
@@ -40,12 +41,14 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
         }
 
         // Servers that have lost their data do not know the token.
-        RevokedTokens? record = await FindRecordAsync(cancellationToken);
+        RevokedTokens? record = await FindRecordAsync(set, cancellationToken);
         return record?.Successor == RevokedTokens.Hash(secret) ? secret : null;
     }
 
-    /// <summary>Returns whether the restore has removed the kept token, or the token of the run that sent it.</summary>
-    public async Task<bool> NeedsManagementTokenAsync(
+    /// <summary>
+    /// Returns whether the restore has removed the kept token, and a token of the snapshot can create it again by now.
+    /// </summary>
+    public async Task<bool> CanRecreateAsync(
         PetSetObservation set,
         RestoreState state,
         RestoreRequest request,
@@ -62,14 +65,14 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
             return false;
         }
 
-        if (state.Run == request.Run && RestorePlanner.IsDenied(set))
+        // The restore can also have removed only the token of the run that sent it.
+        bool isDenied = state.Run == request.Run && RestorePlanner.IsDenied(set);
+        if (!isDenied && !(await Task.WhenAll(GetAgents(set).Select(LacksTokenAsync))).Contains(true))
         {
-            return true;
+            return false;
         }
 
-        ConsulClient[] agents = GetAgents(set);
-        bool[] answers = await Task.WhenAll(agents.Select(LacksTokenAsync));
-        return answers.Contains(true);
+        return await FindManagingAgentAsync(set, request.Path, cancellationToken) is not null;
 
         Task<bool> LacksTokenAsync(ConsulClient agent) =>
             cluster.ReadOptionalAsync(
@@ -91,9 +94,8 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
         {
             await agent.CreateManagementTokenAsync(workload.FullName, secret, cancellationToken);
             cluster.Route?.ReplaceToken(secret);
+            recreatedRun = state.Run;
         }
-
-        recreatedRun = state.Run;
     }
 
     /// <summary>Returns whether the set has revoked tokens that this run has not looked for yet.</summary>
@@ -108,7 +110,7 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
             return false;
         }
 
-        RevokedTokens? record = await FindRecordAsync(cancellationToken);
+        RevokedTokens? record = await FindRecordAsync(set, cancellationToken);
         if (record is null)
         {
             cluster.OnWarning?.Invoke(
@@ -189,10 +191,10 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
     }
 
     /// <returns>Null if the account cannot read the record.</returns>
-    public Task<RevokedTokens?> FindRecordAsync(CancellationToken cancellationToken) =>
+    public Task<RevokedTokens?> FindRecordAsync(PetSetObservation set, CancellationToken cancellationToken) =>
         cluster.TryAsync(
             "cannot read the revoked tokens",
-            () => store.ReadAsync(cancellationToken),
+            () => store.ReadWithNeighborsAsync(set, cancellationToken),
             ErrorId.KubernetesForbidden
         );
 
@@ -221,8 +223,8 @@ internal sealed class TokenKeeper(ClusterConnection cluster, ObservedWorkload wo
         CancellationToken cancellationToken
     )
     {
-        List<SavedToken> tokens = await SavedToken.ReadAllAsync(path, cancellationToken) ?? [];
-        foreach (SavedToken token in tokens.Where(static token => token.IsManagement))
+        savedTokens ??= await SavedToken.ReadAllAsync(path, cancellationToken) ?? [];
+        foreach (SavedToken token in savedTokens.Where(static token => token.IsManagement))
         {
             foreach (ConsulClient agent in GetAgents(set))
             {

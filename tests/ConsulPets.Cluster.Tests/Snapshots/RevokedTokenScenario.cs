@@ -102,6 +102,24 @@ public sealed class RevokedTokenScenario
             );
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Restore_through_another_set_of_the_Consul_cluster_revives_no_token(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "neighbor");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Insecure {OneServer}");
+        const string Join = "-PrimaryTokenSecret consul-token -ServerConfig @{ retry_join = @('consul') }";
+        shell.Ok($"New-ConsulPetSet green @kube -Image {ns.Cluster.ConsulImage} -Insecure {Join} -Wait");
+        (string removedId, string removed) = CreateToken(ns);
+        (_, string kept) = CreateToken(ns);
+        string restore = Save(ns, shell, "green");
+        shell.Ok($"Remove-ConsulToken {removedId} consul @kube");
+
+        shell.Ok($"{restore} @kube");
+
+        Assert.Equal([403, 200], GetStatuses(ns, "consul-0", removed, kept));
+    }
+
     [Scenario(ClusterKind.Sandbox)]
     public void Limited_token_in_the_Secret_gets_no_permissions(ClusterKind cluster)
     {

@@ -14,14 +14,30 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
 
     public string Name => $"{workload.Name}-revoked-tokens";
 
-    public async Task<RevokedTokens> ReadAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the records of all sets that form the Consul cluster, because they share their tokens.</summary>
+    public async Task<RevokedTokens> ReadWithNeighborsAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        var secret = new ServerSecret(cluster.Api, workload.Namespace, Name);
-        JsonElement json = await secret.FindAsync(cancellationToken) ?? default;
-        Dictionary<string, string> entries = json.Map("data")
-            .ToDictionary(static entry => entry.Key, static entry => SecretData.Decode(entry.Value));
-        entries.Remove(SuccessorEntry, out string? successor);
-        return new RevokedTokens(entries) { Successor = successor };
+        RevokedTokens own = await ReadAsync(cancellationToken);
+        var entries = new Dictionary<string, string>(own.AccessorsByHash);
+        PetSetObservation observation = await new NeighborFinder(cluster).AddNeighborsAsync(set, cancellationToken);
+        foreach (ObservedNeighbor neighbor in observation.Neighbors)
+        {
+            var store = new RevokedTokenStore(cluster, neighbor.Workload);
+            RevokedTokens? record = await cluster.TryAsync(
+                $"cannot read {store.Name}",
+                () => store.ReadAsync(cancellationToken),
+                ErrorId.KubernetesForbidden
+            );
+            foreach ((string hash, string accessor) in (record ?? RevokedTokens.None).AccessorsByHash)
+            {
+                entries.TryAdd(hash, accessor);
+            }
+        }
+
+        return own with
+        {
+            AccessorsByHash = entries,
+        };
     }
 
     /// <summary>Records a token, and then deletes it. A token that expires needs no record.</summary>
@@ -74,6 +90,16 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
         // Only a management token can have had several accessor IDs.
         async Task<bool> HasRevokedSecretAsync(AclToken token) =>
             token.IsManagement && revoked.Contains(await agent.ReadSecretAsync(token.AccessorID, cancellationToken));
+    }
+
+    private async Task<RevokedTokens> ReadAsync(CancellationToken cancellationToken)
+    {
+        var secret = new ServerSecret(cluster.Api, workload.Namespace, Name);
+        JsonElement json = await secret.FindAsync(cancellationToken) ?? default;
+        Dictionary<string, string> entries = json.Map("data")
+            .ToDictionary(static entry => entry.Key, static entry => SecretData.Decode(entry.Value));
+        entries.Remove(SuccessorEntry, out string? successor);
+        return new RevokedTokens(entries) { Successor = successor };
     }
 
     // A merge patch keeps the entries of a command that runs at the same time.

@@ -60,7 +60,8 @@ internal sealed class ServerTokenReader(ClusterConnection cluster, PetSetObserva
 
     private async Task<IReadOnlyList<AclToken>?> FindRevivedAsync(CancellationToken cancellationToken)
     {
-        RevokedTokens revoked = await new RevokedTokenStore(cluster, set.Workload).ReadAsync(cancellationToken);
+        var store = new RevokedTokenStore(cluster, set.Workload);
+        RevokedTokens revoked = await store.ReadWithNeighborsAsync(set, cancellationToken);
         if (revoked.IsEmpty || set.Consul is not { HasLeader: true })
         {
             return null;
