@@ -16,6 +16,9 @@ internal sealed record ConsulAddress
     public static bool HasTokenInEnvironment =>
         ConsulEnvironment.GetToken() is not null || ConsulEnvironment.IsSet("CONSUL_HTTP_TOKEN_FILE");
 
+    public static bool HasEmptyToken =>
+        ConsulEnvironment.GetToken() is "" && ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE") is null;
+
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
     /// <summary>

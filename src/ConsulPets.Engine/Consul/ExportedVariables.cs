@@ -12,6 +12,9 @@ internal sealed class ExportedVariables : IDisposable
     // A child process inherits the token, but not the list of exports.
     private const string MarkerVariable = "CONSULPETS_TOKEN_SCOPE";
 
+    // The hash of an exported token that the user has specified, which a stronger one must not replace.
+    private const string SpecifiedVariable = "CONSULPETS_SPECIFIED_TOKEN";
+
     // With these, consul, consul-template, or Terraform would use the token, the address, the certificates, or the
     // namespace of another cluster.
     private static readonly string[] CompetingVariables =
@@ -43,6 +46,7 @@ internal sealed class ExportedVariables : IDisposable
     /// <param name="owner">The runspace that exports them.</param>
     /// <param name="omitsPassword">Whether the servers must not receive CONSUL_HTTP_AUTH.</param>
     /// <param name="keptVariables">The competing variables that keep the values of the user.</param>
+    /// <param name="isTokenSpecified">Whether the user has specified the token with -Token.</param>
     /// <exception cref="ConsulPetsException">EnvironmentInUse.</exception>
     public ExportedVariables(
         string address,
@@ -50,7 +54,8 @@ internal sealed class ExportedVariables : IDisposable
         ConsulTls? tls,
         Guid owner = default,
         bool omitsPassword = false,
-        IReadOnlyList<string>? keptVariables = null
+        IReadOnlyList<string>? keptVariables = null,
+        bool isTokenSpecified = false
     )
     {
         this.owner = owner;
@@ -65,6 +70,7 @@ internal sealed class ExportedVariables : IDisposable
         values["CONSUL_HTTP_TOKEN"] = string.IsNullOrEmpty(token) ? null : token;
         bool isOnlyForAddress = !string.IsNullOrEmpty(token) && !IsTokenOfUser(token);
         values[MarkerVariable] = isOnlyForAddress ? $"{Hash(token!)} {address}" : null;
+        values[SpecifiedVariable] = isOnlyForAddress && isTokenSpecified ? Hash(token!) : null;
         if (omitsPassword)
         {
             values["CONSUL_HTTP_AUTH"] = null;
@@ -98,6 +104,10 @@ internal sealed class ExportedVariables : IDisposable
             }
         }
     }
+
+    /// <summary>Whether a session of a parent process has exported a token that the user has specified.</summary>
+    public static bool InheritsSpecifiedToken =>
+        GetUserValue("CONSUL_HTTP_TOKEN") is { } token && GetUserValue(SpecifiedVariable) == Hash(token);
 
     /// <summary>Returns the value that a variable would have without the sessions of this process.</summary>
     /// <returns>Null if the variable is not set. The value can be empty.</returns>

@@ -34,6 +34,9 @@ internal sealed class LocalPort : IDisposable
     /// <inheritdoc cref="ServerTunnel.PassesTls"/>
     public bool PassesTls => tunnel.PassesTls;
 
+    /// <inheritdoc cref="ServerTunnel.AllowsOtherUsers"/>
+    public bool AllowsOtherUsers => tunnel.AllowsOtherUsers;
+
     public string Address => FormattableString.Invariant($"{(PassesTls ? "https" : "http")}://127.0.0.1:{Number}");
 
     /// <param name="number">The port, or 0 for a free one.</param>

@@ -140,15 +140,29 @@ internal sealed class PetSetSession : IDisposable
     }
 
     /// <summary>Opens the local port, after a server has answered through its tunnel.</summary>
+    /// <exception cref="ConsulPetsException">LocalPortUnprotected, LocalPortUnavailable, and others.</exception>
     public async Task OpenPortAsync(
         int number,
+        bool allowsOtherUsers,
         bool skipVerification,
         TimeProvider clock,
         CancellationToken cancellationToken
     )
     {
-        var tunnel = new ServerTunnel(this, skipVerification, clock);
+        var tunnel = new ServerTunnel(this, skipVerification, clock) { AllowsOtherUsers = allowsOtherUsers };
         await tunnel.TestAsync(cancellationToken);
+        bool refusesNoUser = allowsOtherUsers || tunnel.PassesTls;
+        if (!refusesNoUser && !SocketOwner.CanBeFound && !await tunnel.RequiresTokenAsync(cancellationToken))
+        {
+            throw new ConsulPetsException(
+                ErrorId.LocalPortUnprotected,
+                $"Every user of this computer could read and change the data of '{request.Workload.FullName}' "
+                    + "through a local port. Consul requires no token, and this system does not show who connects.",
+                "If you trust all users of this computer, add -AllowOtherUsers.",
+                request.Workload.FullName
+            );
+        }
+
         Port = LocalPort.Open(number, tunnel);
         resources.Push(Port);
     }
@@ -195,7 +209,17 @@ internal sealed class PetSetSession : IDisposable
         }
 
         IReadOnlyList<string> keptVariables = ExportRules.FindKeptVariables(consul, !string.IsNullOrEmpty(token));
-        resources.Push(new ExportedVariables(Port.Address, token, tls, Owner, request.OmitsPassword, keptVariables));
+        resources.Push(
+            new ExportedVariables(
+                Port.Address,
+                token,
+                tls,
+                Owner,
+                request.OmitsPassword,
+                keptVariables,
+                request.IsTokenSpecified
+            )
+        );
     }
 
     /// <summary>Returns the session's settings for TLS, with the set's CA if the user specified none.</summary>

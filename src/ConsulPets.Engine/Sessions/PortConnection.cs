@@ -12,7 +12,8 @@ namespace ConsulPets.Engine.Sessions;
 internal sealed class PortConnection
 {
     private const string OtherUserProblem =
-        "This port belongs to another user of this computer, and Consul has not confirmed that it requires a token.";
+        "This request can come from another user of this computer, and Consul has not confirmed that it requires a "
+        + "token. To serve all users, open the port with -AllowOtherUsers.";
 
     private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(5);
 
@@ -116,7 +117,7 @@ internal sealed class PortConnection
             return null;
         }
 
-        bool isFromOtherUser = SocketOwner.IsOtherUser(client.Socket);
+        bool isFromOtherUser = !tunnel.AllowsOtherUsers && SocketOwner.IsOtherUser(client.Socket);
         try
         {
             while (await requests.ReadHeadAsync(cancellationToken) is { } request)

@@ -26,6 +26,9 @@ internal sealed class ServerTunnel(PetSetSession session, bool skipVerification,
     private readonly object stateLock = new();
     private Task<Server>? choice;
 
+    /// <summary>Whether other users of the computer can reach servers that require no token.</summary>
+    public bool AllowsOtherUsers { get; init; }
+
     /// <summary>Whether clients must speak TLS themselves, because the servers require a client certificate.</summary>
     public bool PassesTls { get; private set; }
 

@@ -276,6 +276,9 @@ public enum ErrorId
     [ErrorKind(ErrorKind.ResourceBusy)]
     LocalPortUnavailable,
 
+    [ErrorKind(ErrorKind.PermissionDenied)]
+    LocalPortUnprotected,
+
     [ErrorKind(ErrorKind.InvalidData)]
     ManifestContainsSecret,
 

@@ -30,8 +30,9 @@ internal sealed partial class TargetResolver
     /// <param name="address">Null for a pet set.</param>
     public string? FindToken(string? address = null)
     {
-        bool usesEnvironment =
-            !IgnoresTokenInEnvironment && !SearchesAllNamespaces && ConsulAddress.IsEnvironmentFor(address);
+        // An empty token belongs to no address, and must not turn into the management token of a pet set.
+        bool isForTarget = ConsulAddress.IsEnvironmentFor(address) || (address is null && ConsulAddress.HasEmptyToken);
+        bool usesEnvironment = !IgnoresTokenInEnvironment && !SearchesAllNamespaces && isForTarget;
         return FindSpecifiedToken() ?? (usesEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
     }
 

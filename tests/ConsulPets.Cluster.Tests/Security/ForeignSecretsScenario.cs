@@ -67,6 +67,15 @@ public sealed class ForeignSecretsScenario
                 $result = Show-Error { Connect-ConsulPetSet prod -SetEnvironment @Arguments }
                 "$result, limited: $($env:CONSUL_HTTP_TOKEN -eq $limited)"
             }
+            function Show-ChildExport {
+                $module = Join-Path (Get-Module ConsulPets).ModuleBase ConsulPets.psd1
+                Start-Job {
+                    $ErrorActionPreference = 'Stop'
+                    Import-Module $using:module
+                    try { $null = Connect-ConsulPetSet prod -SetEnvironment 6>$null; 'ok' }
+                    catch { $_.FullyQualifiedErrorId }
+                } | Receive-Job -Wait -AutoRemoveJob
+            }
             $limited = (New-ConsulToken shop prod -ReadKey shop/).Token | ConvertFrom-SecureString -AsPlainText
             $stronger = (New-ConsulToken all prod -WriteKey shop/).Token
             "null: $(Show-Error { Set-ConsulKey a 1 -PetSet prod -Token $unset })"
@@ -76,6 +85,9 @@ public sealed class ForeignSecretsScenario
             "empty gate: $(Show-Error { Assert-ConsulPetSet prod })"
             "empty export: $(Show-Export)"
             "empty, open: $(Show-Error { Set-ConsulKey a 1 -PetSet open })"
+            $env:CONSUL_HTTP_ADDR = '127.0.0.1:1'
+            "empty, address: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            Remove-Item Env:CONSUL_HTTP_ADDR
             Remove-Item Env:CONSUL_HTTP_TOKEN
             $env:CONSUL_HTTP_TOKEN_FILE = New-Item empty-token
             "empty file: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
@@ -92,10 +104,12 @@ public sealed class ForeignSecretsScenario
             "other address: $(Show-Export)"
             "specified: $(Show-Export @{ Token = $limited })"
             "again: $(Show-Export)"
+            "child: $(Show-ChildExport)"
             Disconnect-ConsulPetSet -All
 
             Remove-Item Env:CONSUL_HTTP_TOKEN
             "none: $(Show-Export)"
+            "child of none: $(Show-ChildExport)"
             Disconnect-ConsulPetSet -All
             """
         );
@@ -109,6 +123,7 @@ public sealed class ForeignSecretsScenario
             "empty gate: PetSetCheckFailed",
             "empty export: TokenRequired.*",
             "empty, open: ok",
+            "empty, address: TokenRequired.*",
             "empty file: TokenRequired.*",
             "not set: ok",
             "own: ok, limited: True",
@@ -116,8 +131,10 @@ public sealed class ForeignSecretsScenario
             "other address: TokenRequired.*, limited: True",
             "specified: ok, limited: True",
             "again: ok, limited: True",
+            "child: TokenRequired.*",
             "CONSUL_HTTP_TOKEN now has the management token .*",
             "none: ok, limited: False",
+            "(.*\n)?child of none: ok",
         ];
         Assert.True(Regex.IsMatch(output, string.Join('\n', expectedLines)), output);
     }

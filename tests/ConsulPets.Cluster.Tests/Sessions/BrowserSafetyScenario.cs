@@ -83,11 +83,45 @@ public sealed class BrowserSafetyScenario
             curl @put -H "Origin: $address" "$address/v1/kv/ui"
             curl @put -H 'Origin: https://example.org' "$address/v1/kv/page"
             setpriv --reuid 65534 curl @put "$address/v1/kv/stranger"
+            $address = (Connect-ConsulPetSet consul -LocalPort 0 -AllowOtherUsers).LocalAddress
+            setpriv --reuid 65534 curl @put "$address/v1/kv/guest"
             "keys: $((Get-ConsulKey).Key)."
             """
         );
 
-        Assert.Matches("(?s)another origin.*another user.*keys: program ui[.]", output);
+        Assert.Matches("(?s)another origin.*another user.*keys: guest program ui[.]", output);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void System_that_hides_the_users_of_connections_needs_a_switch_for_an_open_set(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "ownerless");
+        using Shell shell = ns.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("open", $"-Replicas 1 {ShortTimers}");
+        shell.Bootstrap("secured", $"-Replicas 1 -Secure {ShortTimers}");
+
+        // In its own mount namespace, the child lacks the tables of connections, as macOS does.
+        string output = UserScript.Run(
+            ns,
+            """
+            $script = {
+                param($Module)
+                Import-Module $Module
+                $ErrorActionPreference = 'Stop'
+                mount -t tmpfs none /proc
+                try { Connect-ConsulPetSet open -LocalPort 0 } catch { $_.FullyQualifiedErrorId }
+                $open = Connect-ConsulPetSet open -LocalPort 0 -AllowOtherUsers
+                $secured = Connect-ConsulPetSet secured -LocalPort 0
+                $open, $secured | ForEach-Object { curl -s --noproxy '*' "$($_.LocalAddress)/v1/status/leader" }
+            }
+            Set-Content child.ps1 $script
+            $module = Join-Path (Get-Module ConsulPets).ModuleBase ConsulPets.psd1
+            unshare --mount dotnet (Join-Path $PSHOME pwsh.dll) -NoProfile -File child.ps1 $module
+            """
+        );
+
+        Assert.Matches("(?s)LocalPortUnprotected.*:8300.*:8300", output);
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -19,10 +19,10 @@ public sealed class SocketOwnerTests
     public void Client_that_has_reset_its_connection_can_be_anybody() => Assert.True(IsOtherUser(Listener));
 
     [Fact]
-    public void Client_that_the_system_does_not_list_is_accepted()
+    public void Client_that_the_system_does_not_list_can_be_anybody()
     {
-        Assert.False(IsOtherUser(Listener, Accepted));
-        Assert.False(IsOtherUser());
+        Assert.True(IsOtherUser(Listener, Accepted));
+        Assert.True(IsOtherUser());
     }
 
     private static bool IsOtherUser(params string[] lines) => SocketOwner.IsOtherUser(lines, 0x2134, 0xC000);

@@ -27,6 +27,9 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     [Parameter]
     public SwitchParameter SetEnvironment { get; set; }
 
+    [Parameter]
+    public SwitchParameter AllowOtherUsers { get; set; }
+
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
@@ -80,6 +83,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     // consul-template reads CONSUL_TOKEN and CONSUL_TOKEN_FILE.
     private bool HasUserSetToken() =>
         ConsulAddress.HasTokenInEnvironment
+        || ExportedVariables.InheritsSpecifiedToken
         || ConsulEnvironment.GetString("CONSUL_TOKEN") is not null
         || ConsulEnvironment.GetString("CONSUL_TOKEN_FILE") is not null
         || PetSetSessions
@@ -103,7 +107,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         if (SetEnvironment || IsBound(nameof(LocalPort)))
         {
             await OnPipelineThreadAsync(RunspacePorts.CloseWithRunspace);
-            await session.OpenPortAsync(LocalPort, SkipCertificateCheck, cluster.Clock, StopToken);
+            await session.OpenPortAsync(LocalPort, AllowOtherUsers, SkipCertificateCheck, cluster.Clock, StopToken);
         }
 
         if (!SetEnvironment)

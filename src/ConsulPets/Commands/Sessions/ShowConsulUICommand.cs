@@ -16,6 +16,9 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
     [ValidateRange(0, ushort.MaxValue)]
     public int LocalPort { get; set; }
 
+    [Parameter]
+    public SwitchParameter AllowOtherUsers { get; set; }
+
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
@@ -91,6 +94,9 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         return $"Later commands use the cluster and the namespace of this session by default{limit}. ";
     }
 
+    private bool IsRequestedPort(Engine.Sessions.LocalPort port) =>
+        (LocalPort == 0 || LocalPort == port.Number) && (port.AllowsOtherUsers || !AllowOtherUsers);
+
     // An open session has the user's route and certificates.
     private async Task<PetSetSession> GetSessionAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
@@ -102,7 +108,7 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
             await OpenPortAsync(session);
         }
 
-        if (session is not null && (LocalPort == 0 || LocalPort == session.Port!.Number))
+        if (session is not null && IsRequestedPort(session.Port!))
         {
             return session;
         }
@@ -120,6 +126,6 @@ public sealed class ShowConsulUICommand : OnePetSetCmdlet
         );
 
         Task OpenPortAsync(PetSetSession owner) =>
-            owner.OpenPortAsync(LocalPort, SkipCertificateCheck, cluster.Clock, StopToken);
+            owner.OpenPortAsync(LocalPort, AllowOtherUsers, SkipCertificateCheck, cluster.Clock, StopToken);
     }
 }
