@@ -124,23 +124,32 @@ internal sealed class BackupReader(KubernetesApi api)
             Destination = DestinationPod.FindDestination(cronJob),
         };
 
-    /// <summary>Returns the backups of one set that its last Job has listed, newest first.</summary>
+    /// <summary>
+    /// Returns the backups of one set that its last Job has listed, newest first, unless they are of purged data.
+    /// </summary>
     public async Task<DatedBackup[]> ReadDatesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedBackups> schedules = await ReadAsync(
+        IReadOnlyList<JsonElement> cronJobs = await ListCronJobsAsync(
             workload.Namespace,
             workload.Name,
             cancellationToken
         );
-        IReadOnlyList<ConsulBackup> backups = schedules is [{ Report: { } report }] ? report.Backups : [];
+        if (await ReadAsync(cronJobs, cancellationToken) is not [{ Report: { } report }])
+        {
+            return [];
+        }
+
+        DateTimeOffset? purgeTime = cronJobs[0].Time("metadata", "annotations", BackupStopper.PurgedAnnotation);
         return
         [
-            .. backups.Select(static backup => new DatedBackup(
-                backup.Name,
-                backup.Time,
-                backup.IsTested,
-                backup.IsLastBeforeLoss
-            )),
+            .. report
+                .Backups.Select(static backup => new DatedBackup(
+                    backup.Name,
+                    backup.Time,
+                    backup.IsTested,
+                    backup.IsLastBeforeLoss
+                ))
+                .Where(backup => purgeTime is null || backup.Time > purgeTime),
         ];
     }
 

@@ -10,6 +10,9 @@ namespace ConsulPets.Engine.Backups;
 /// </summary>
 internal sealed class BackupStopper(ClusterConnection cluster, string namespaceName, string setName)
 {
+    /// <summary>The annotation of the CronJob with the time at which the user purged the data of the set.</summary>
+    public const string PurgedAnnotation = "consulpets.io/data-purged";
+
     private readonly KubernetesApi api = cluster.Api;
 
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
@@ -125,6 +128,19 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
             new JsonObject { ["spec"] = spec },
             cancellationToken
         );
+    }
+
+    /// <summary>Records that the stored backups do not show a loss if the next servers start empty.</summary>
+    public async Task RecordPurgeAsync(CancellationToken cancellationToken)
+    {
+        if (await FindAsync(cancellationToken) is not { CronJob: { } cronJob })
+        {
+            return;
+        }
+
+        var annotations = new JsonObject { [PurgedAnnotation] = cluster.Clock.GetUtcNow().UtcDateTime };
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
+        await api.TryMergeAsync(cronJob.Resource, namespaceName, name, patch, cancellationToken);
     }
 
     public async Task RunAsync(bool purgesVolume, CancellationToken cancellationToken)

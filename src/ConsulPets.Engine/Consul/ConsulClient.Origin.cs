@@ -11,7 +11,9 @@ internal sealed partial class ConsulClient
     /// <summary>Returns where the server's own copy of the data comes from.</summary>
     public async Task<DataOrigin> ReadOriginAsync(CancellationToken cancellationToken)
     {
-        JsonElement? roots = await IsMeshOffAsync(cancellationToken) ? null : await FindRootsAsync(cancellationToken);
+        IReadOnlyDictionary<string, string> settings = await ReadSettingsAsync(cancellationToken);
+        bool isMeshOff = settings.GetValueOrDefault("ConnectEnabled") == "false";
+        JsonElement? roots = isMeshOff ? null : await FindRootsAsync(cancellationToken);
         if (roots?.TextOrNull("TrustDomain") is not { Length: > 0 } trustDomain)
         {
             JsonElement servers = await GetAsync("v1/catalog/service/consul?stale", "service:read", cancellationToken);
@@ -24,12 +26,28 @@ internal sealed partial class ConsulClient
             .FirstOrDefault(static root =>
                 root.Number("CreateIndex") <= LastFoundingIndex && !root.Texts("IntermediateCerts").Any()
             );
-        return new DataOrigin(Name) { TrustDomain = trustDomain, Start = firstRoot.Time("NotBefore") };
+        return new DataOrigin(Name)
+        {
+            TrustDomain = trustDomain,
+            HasOwnDomain = settings.Count == 0 ? null : DataIdentity.ChoosesTrustDomain(settings),
+            Start = firstRoot.Time("NotBefore"),
+        };
     }
 
     /// <summary>Returns whether the server connects to the peers in its data.</summary>
     public async Task<bool> HasPeeringAsync(CancellationToken cancellationToken) =>
         (await ReadDebugConfigAsync(cancellationToken)).Find("PeeringEnabled") is { ValueKind: JsonValueKind.True };
+
+    // Empty if the token cannot read the settings.
+    private async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken cancellationToken)
+    {
+        if (Server is { Settings.Count: > 0 })
+        {
+            return Server.Settings;
+        }
+
+        return ParseSettings(await TryGetAsync("v1/agent/self", "agent:read", cancellationToken) ?? default);
+    }
 
     // This needs no token, and new servers can reject the earlier one.
     private async Task<JsonElement?> FindRootsAsync(CancellationToken cancellationToken)

@@ -88,9 +88,7 @@ internal sealed partial class ConsulClient
             IsLeader = agent.Text("Stats", "raft", "state") == "Leader",
             AppliedIndex = FindRaftStatistic("applied_index"),
             SnapshotIndex = FindRaftStatistic("last_snapshot_index"),
-            Settings = FlattenSettings(agent.Find("DebugConfig") ?? default, string.Empty)
-                .DistinctBy(static setting => setting.Key)
-                .ToDictionary(),
+            Settings = ParseSettings(agent),
 
             // An agent is always a member, so an empty list means that ACLs hide the members.
             AliveMemberIds = aliveNodeIds.Length > 0 ? aliveNodeIds : null,
@@ -128,6 +126,11 @@ internal sealed partial class ConsulClient
             self.Text("DebugConfig", "BindAddr"),
             ConsulBuild.Parse(self.Text("Config", "Version"))?.Number
         );
+
+    private static Dictionary<string, string> ParseSettings(JsonElement self) =>
+        FlattenSettings(self.Find("DebugConfig") ?? default, string.Empty)
+            .DistinctBy(static setting => setting.Key)
+            .ToDictionary();
 
     private static IEnumerable<KeyValuePair<string, string>> FlattenSettings(JsonElement value, string path) =>
         value.ValueKind switch

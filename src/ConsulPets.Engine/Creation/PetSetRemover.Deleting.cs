@@ -64,6 +64,8 @@ internal sealed partial class PetSetRemover
 
         if (plan.PurgesVolumes)
         {
+            var stopper = new BackupStopper(cluster, namespaceName, name);
+            await cluster.RunOptionalAsync(stopper.RecordPurgeAsync, cancellationToken);
             var claims = new PetSetClaims(cluster, namespaceName, name);
             await claims.DeleteAsync(plan.Claims, timeout, cancellationToken);
             await claims.WaitUntilDeletedAsync(waits ? plan.Claims : [], timeout, cancellationToken);

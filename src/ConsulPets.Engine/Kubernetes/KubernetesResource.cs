@@ -58,8 +58,6 @@ internal sealed record KubernetesResource(
 
     public static readonly KubernetesResource Events = new(string.Empty, "v1", "events", "Event");
 
-    public static readonly KubernetesResource Quotas = new(string.Empty, "v1", "resourcequotas", "ResourceQuota");
-
     public static readonly KubernetesResource Namespaces = new(
         string.Empty,
         "v1",

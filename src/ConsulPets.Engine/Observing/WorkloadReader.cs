@@ -74,7 +74,10 @@ internal static class WorkloadReader
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.FindCAConfigMap(workload.Annotations()),
             Protection = ParseProtection(workload),
-            HasOneEdit = workload.Count("metadata", "generation") == 2,
+            RecordedIdentity = FindRecordedIdentity(workload),
+            RestoredIdentity = OperationAnnotation
+                .TryRead<RestoredData>(workload.Annotations().GetValueOrDefault(UnfinishedOperation.RestoreAnnotation))
+                ?.TrustDomain,
             AcceptedLoss = workload.Time("metadata", "annotations", DataLoss.AcceptedAnnotation),
             PendingProtection = ProtectionGoal.Parse(
                 workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)
@@ -109,6 +112,10 @@ internal static class WorkloadReader
             Deleting = workload.IsDeleting(),
         };
     }
+
+    /// <inheritdoc cref="DataIdentity.Parse"/>
+    public static string? FindRecordedIdentity(JsonElement workload) =>
+        DataIdentity.Parse(workload.TextOrNull("metadata", "annotations", DataIdentity.AnnotationName), workload.Uid());
 
     /// <param name="owner">A workload, or the data of a revision.</param>
     public static ProtectionStages? ParseProtection(JsonElement owner) =>

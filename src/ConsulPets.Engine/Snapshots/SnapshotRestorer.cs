@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Raft;
 using ConsulPets.Security;
 using ConsulPets.Snapshots;
@@ -164,6 +165,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             case RestoreStep.Record:
                 string? keptToken = await keeper.FindKeptTokenAsync(set, cancellationToken);
                 await leader.PutKeyAsync(RestoreState.Marker, request.Run, cancellationToken);
+                bool keepsLoss = loss?.IsRepairedBy(request.Time, request.Snapshot.TrustDomain) is false;
                 var state = new RestoreState
                 {
                     Run = request.Run,
@@ -171,7 +173,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                     Snapshot = RestoreState.GetSnapshotId(request.Snapshot),
                     Checksum = request.Snapshot.Checksum,
                     Previous = $"{request.PreviousPath} on {Environment.MachineName}",
-                    KeepsLoss = loss?.IsRepairedBy(request.Time) is false ? true : null,
+                    KeepsLoss = keepsLoss ? true : null,
+                    TrustDomain = keepsLoss ? null : request.Snapshot.TrustDomain,
                     TokenHash = keptToken is null ? null : RevokedTokens.Hash(keptToken),
                 };
                 await WriteStateAsync(state, cancellationToken);
@@ -217,7 +220,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
 
                 if (observation.State?.KeepsLoss is not true)
                 {
-                    await AcceptLossAsync(set, cancellationToken);
+                    await RecordDataAsync(set, cancellationToken);
                 }
 
                 // The restored data can also contain a marker. This write succeeds only if a majority of the servers
@@ -283,18 +286,29 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     }
 
     // The claims and the backups still show a loss that this restore has repaired. And the data of a younger cluster
-    // looks like a new start.
-    private async Task AcceptLossAsync(PetSetObservation set, CancellationToken cancellationToken)
+    // looks like a new start. If the identity is unknown, no record is better than that of the previous data.
+    private async Task RecordDataAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DataHistory history = await CreateHistoryReader(set).ReadAsync(cancellationToken);
-        DataLoss? handledLoss = DataLoss.Find(set, history) ?? loss ?? DataLoss.FindUnnoticed(history);
+        var annotations = new JsonObject();
+        string? identity = DataIdentity.FindAfterRestore(set, history);
+        if (identity != set.Workload.RecordedIdentity)
+        {
+            annotations[DataIdentity.AnnotationName] = identity is null
+                ? null
+                : DataIdentity.Format(identity, set.Workload.Uid);
+        }
+
+        PetSetObservation setWithoutRecord = set with { Workload = set.Workload with { RecordedIdentity = null } };
+        DataLoss? handledLoss = DataLoss.Find(setWithoutRecord, history) ?? loss ?? DataLoss.FindUnnoticed(history);
         if (handledLoss is { Time: not null })
         {
-            await Cluster.AnnotateAsync(
-                Workload,
-                new() { [DataLoss.AcceptedAnnotation] = handledLoss.FormatAcceptance() },
-                cancellationToken
-            );
+            annotations[DataLoss.AcceptedAnnotation] = handledLoss.FormatAcceptance();
+        }
+
+        if (annotations.Count > 0)
+        {
+            await Cluster.AnnotateAsync(Workload, annotations, cancellationToken);
         }
     }
 

@@ -93,6 +93,7 @@ internal sealed class StorageUpdater(
             case StorageStep.DeleteCopy when !await TryRestoreFieldOwnersAsync(cancellationToken):
                 return StepResult.Wait("checking the set again because it changed");
             case StorageStep.DeleteCopy:
+                await RestoreIdentityAsync(cancellationToken);
                 await copyWriter.DeleteAsync(cancellationToken);
                 break;
             case StorageStep.ExpandVolume:
@@ -204,6 +205,22 @@ internal sealed class StorageUpdater(
         JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
         JsonObject patch = new FieldOwners(liveSet).CreatePatch(owners);
         return await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(patch, cancellationToken);
+    }
+
+    // The record names the UID of its StatefulSet, and the new one has another UID.
+    private async Task RestoreIdentityAsync(CancellationToken cancellationToken)
+    {
+        JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
+        JsonObject? savedSet = await copyWriter.Copy.FindAsync(cancellationToken);
+        string? savedRecord = (string?)savedSet?["metadata"]!["annotations"]?[DataIdentity.AnnotationName];
+        string? liveRecord = liveSet.Annotations().GetValueOrDefault(DataIdentity.AnnotationName);
+        if (savedRecord is null || savedRecord != liveRecord)
+        {
+            return;
+        }
+
+        string record = DataIdentity.Move(savedRecord, liveSet.Uid());
+        await Cluster.AnnotateAsync(Workload, new() { [DataIdentity.AnnotationName] = record }, cancellationToken);
     }
 
     private async Task<(JsonElement Claim, int Ordinal)[]> ListClaimsAsync(
@@ -344,6 +361,13 @@ internal sealed class StorageUpdater(
                 .Items("metadata", "managedFields")
                 .Where(static entry => entry.Find("fieldsV1", "f:status") is null)
         );
+
+        // A record that was copied from another StatefulSet must not become valid.
+        if (WorkloadReader.FindRecordedIdentity(statefulSet) is null)
+        {
+            (set["metadata"]!["annotations"] as JsonObject)?.Remove(DataIdentity.AnnotationName);
+        }
+
         ClaimRetention.Restore(set);
         return set;
     }

@@ -156,6 +156,12 @@ internal sealed record ObservedWorkload
     /// <inheritdoc cref="DataLoss.AcceptedAnnotation"/>
     public DateTimeOffset? AcceptedLoss { get; init; }
 
+    /// <inheritdoc cref="DataIdentity.Parse"/>
+    public string? RecordedIdentity { get; init; }
+
+    /// <summary>The identity of the data that an unfinished restore gives the servers.</summary>
+    public string? RestoredIdentity { get; init; }
+
     /// <summary>The annotation of an unfinished restore.</summary>
     public string? Restore { get; init; }
 
@@ -180,9 +186,6 @@ internal sealed record ObservedWorkload
 
     /// <summary>When a client last wrote its specification. Null if unknown.</summary>
     public DateTimeOffset? ChangedAt { get; init; }
-
-    /// <summary>Whether its specification has changed exactly once since its creation.</summary>
-    public bool HasOneEdit { get; init; }
 
     /// <summary>The names of the revisions that a command has replaced before their rollout was complete.</summary>
     public IReadOnlyList<string> IncompleteRevisions { get; init; } = [];

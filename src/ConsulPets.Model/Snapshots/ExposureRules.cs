@@ -49,6 +49,7 @@ internal static class ExposureRules
     {
         SnapshotContent snapshot = request.Snapshot;
         bool hasSameDomain = snapshot.TrustDomain is not null && snapshot.TrustDomain == destination.TrustDomain;
+        bool isRecordedData = snapshot.TrustDomain is not null && snapshot.TrustDomain == set.Workload.RecordedIdentity;
         bool isLostData =
             request.Time >= set.Workload.Created
             && request.Time < loss?.Time
@@ -56,7 +57,7 @@ internal static class ExposureRules
         bool hasMesh = destination.CA.IfRead() is not null || destination.CA.Failure is not null;
         bool contactsCA = hasMesh && HasExternalCA(snapshot);
         bool contactsPeers = destination.HasPeering && HasPeerings(snapshot);
-        if (hasSameDomain || isLostData || !(contactsCA || contactsPeers))
+        if (hasSameDomain || isRecordedData || isLostData || !(contactsCA || contactsPeers))
         {
             return null;
         }

@@ -35,6 +35,9 @@ internal sealed record RestoreState
     /// <summary>True if the snapshot is from after a loss, so that the restore does not end that finding.</summary>
     public bool? KeepsLoss { get; init; }
 
+    /// <summary>The identity of the <see cref="RestoredData"/>. Null if the restore keeps a loss.</summary>
+    public string? TrustDomain { get; init; }
+
     /// <summary>The hash of the management token in the set's Secret, if the restore keeps that token.</summary>
     public string? TokenHash { get; init; }
 

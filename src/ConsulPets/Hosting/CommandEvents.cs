@@ -4,7 +4,8 @@ using ConsulPets.Engine.Backups;
 namespace ConsulPets.Hosting;
 
 /// <summary>
-/// Records who changes a pet set. Each command runs its writes through this class, after the user has confirmed them.
+/// Records who changes a pet set, and which data it has. Each command runs its writes through this class, after the
+/// user has confirmed them.
 /// </summary>
 internal static class CommandEvents
 {
@@ -43,11 +44,12 @@ internal static class CommandEvents
             WithStopMessage(cmdlet, set.FullName, change),
             cmdlet.StopToken
         );
+        await IdentityRecorder.RecordAsync(cluster, set, cmdlet.StopToken);
         await new StoredManifest(cluster, set).RefreshAsync(cmdlet.StopToken);
     }
 
     /// <summary>Runs a change between two Events, for a set that can be missing before or after it.</summary>
-    public static Task RunWithEventsAsync(
+    public static async Task RunWithEventsAsync(
         this AsyncCmdlet cmdlet,
         ClusterConnection cluster,
         string namespaceName,
@@ -56,11 +58,12 @@ internal static class CommandEvents
     )
     {
         var recorder = new ChangeRecorder(cluster, DescribeCommand(cmdlet, null));
-        return recorder.RunAsync(
+        await recorder.RunAsync(
             FindSetAsync,
             WithStopMessage(cmdlet, $"{namespaceName}/{set}", change),
             cmdlet.StopToken
         );
+        await new IdentityRecorder(cluster, namespaceName, set).RecordAsync(cmdlet.StopToken);
 
         async Task<ObservedWorkload?> FindSetAsync(CancellationToken cancellationToken)
         {

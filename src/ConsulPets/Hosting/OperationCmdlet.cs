@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Security;
@@ -79,6 +80,12 @@ public abstract class OperationCmdlet : ChangeCmdlet
         if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
         {
             return;
+        }
+
+        // Afterward, no server can report the identity of the data.
+        if (operation.Kind == OperationKind.Suspend)
+        {
+            await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
         }
 
         var progress = new OperationProgress(this, $"{terms.Active} {target}", rollout.Plan);

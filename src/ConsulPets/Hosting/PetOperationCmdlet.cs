@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Agents;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
@@ -167,6 +168,12 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         if (servers.Count == 0)
         {
             return;
+        }
+
+        // Afterward, the servers can still lack a leader.
+        if (rollout.Operation.NoWait)
+        {
+            await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
         }
 
         rollout = WithServers(rollout, servers);

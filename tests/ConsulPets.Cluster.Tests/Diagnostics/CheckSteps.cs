@@ -72,8 +72,15 @@ internal static class CheckSteps
 
     public static void AssertNoLoss(this Shell shell, string set = "consul", string location = "@kube") =>
         shell.None(
-            $"Test-ConsulPetSet {set} {location} | Where-Object {{ $_.Name -eq 'Data' -and $_.Result -eq 'Failed' }}"
+            $"Test-ConsulPetSet {set} {location} | Where-Object Name -eq Data | Where-Object Result -in Failed, Unknown"
         );
+
+    /// <summary>Runs the kubectl command at the end of a result of the check Data.</summary>
+    public static void AcceptData(this Shell shell, PSObject check)
+    {
+        string detail = check.Text("Detail");
+        shell.Paste(detail[detail.IndexOf("kubectl annotate", StringComparison.Ordinal)..]);
+    }
 
     public static bool PassesQuietly(this Shell shell) =>
         (bool)shell.One("Test-ConsulPetSet consul @kube -Quiet").BaseObject;

@@ -19,7 +19,7 @@ public sealed class LostDataScenario(ITestOutputHelper output)
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Servers_without_a_mesh_also_get_their_last_backup_back(ClusterKind cluster) =>
-        AssertBackupReturns(cluster, NoLossScenario.WithoutMesh, waitsForClaims: true);
+        AssertBackupReturns(cluster, NoLossScenario.WithoutMesh);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Loss_without_a_mesh_and_without_backups_is_found_and_can_be_accepted(ClusterKind cluster)
@@ -31,32 +31,121 @@ public sealed class LostDataScenario(ITestOutputHelper output)
 
         LoseAllVolumes(ns, shell);
 
-        string detail = FindLoss(shell).Text("Detail");
-        shell.Paste(detail[detail.IndexOf("kubectl annotate", StringComparison.Ordinal)..]);
+        shell.AcceptData(FindEmptyStart(shell, "consul"));
         Assert.True(shell.PassesQuietly());
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Empty_start_on_the_first_day_is_still_named_after_its_Events_have_expired(ClusterKind cluster)
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Emptied_folder_fails_the_gate_until_the_loss_is_accepted(ClusterKind cluster)
     {
-        const string Check = "Test-ConsulPetSet consul @kube | Where-Object Detail -Match 'started empty'";
-        using var ns = new TestNamespace(cluster, "lostearly");
+        using var ns = new TestNamespace(cluster, "emptyfolder");
         using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -StorageClass expandable {NoLossScenario.WithMesh}");
+        shell.None("Export-ConsulPetSet consul @kube | Where-Object { $_ -match 'data-identity' }");
+
+        string uid = ns.Api.Get("statefulsets", "consul").At("metadata.uid").GetString()!;
+        EmptyFolders(ns, shell);
+
+        // The volume has its size already, so the command only creates the StatefulSet again.
+        string claim = ns.Api.Names("persistentvolumeclaims").Single();
+        ns.Api.Patch("persistentvolumeclaims", claim, """{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}""");
+        ns.Api.Patch("persistentvolumeclaims", $"{claim}/status", """{"status":{"capacity":{"storage":"2Gi"}}}""");
+        shell.Ok("Update-ConsulPetSet consul @kube -StorageSize 2Gi");
+        Assert.NotEqual(uid, ns.Api.Get("statefulsets", "consul").At("metadata.uid").GetString());
+
+        Assert.False(shell.PassesQuietly());
+        shell.AcceptData(FindLoss(shell));
+        shell.AssertNoLoss();
+
+        EmptyFolders(ns, shell);
+        FindLoss(shell);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Snapshot_of_another_cluster_is_a_loss_only_if_another_tool_restores_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "otherdata");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("other", $"-Replicas 1 {NoLossScenario.WithMesh}");
         shell.Bootstrap("consul", $"-Replicas 1 {NoLossScenario.WithMesh}");
-        NoLossScenario.WaitUntilFirstClaimsAreDue(ns);
-        LoseAllVolumes(ns, shell);
+        ns.Api.Run("consul-0", "consul", "snapshot", "save", "/consul/data/own.snap");
+        shell.Set("file", shell.One($"Save-ConsulSnapshot other '{ns.Folder}' @kube").Text("Path"));
 
-        new Kubectl(ns).Run("delete events --all");
+        shell.Ok($"Restore-ConsulSnapshot $file consul @kube -PreviousPath '{ns.Folder}' -SkipTest");
+        Assert.Matches("^Data: Passed.*recorded identity", $"{CheckDeeply(shell, "consul")}");
 
-        PSObject check = shell.One(Check);
-        Assert.Equal(("Data", "Skipped"), (check.Text("Name"), check.Text("Result")));
-        string detail = check.Text("Detail");
-        shell.Paste(detail[detail.IndexOf("kubectl annotate", StringComparison.Ordinal)..]);
-        shell.None(Check);
+        ns.Api.Run("consul-0", "consul", "snapshot", "restore", "/consul/data/own.snap");
+        shell.WaitUntilStable();
+        shell.AcceptData(FindLoss(shell));
+        shell.AssertNoLoss();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Pinned_cluster_ID_is_not_recorded(ClusterKind cluster)
+    {
+        const string Mesh = "enabled = $true; ca_config = @{ cluster_id = '11111111-2222-3333-4444-555555555555' }";
+        using var ns = new TestNamespace(cluster, "pinned");
+        using Shell shell = ns.OperatorShell();
+
+        shell.Bootstrap("consul", $"-Replicas 1 -ServerConfig @{{ connect = @{{ {Mesh} }} }}");
+
+        Assert.StartsWith(
+            "11111111",
+            $"{ns.Api.GetConsul("consul-0", "connect/ca/roots").At("TrustDomain")}",
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain(
+            "data-identity",
+            ns.Api.Get("statefulsets", "consul").GetRawText(),
+            StringComparison.Ordinal
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Release_that_was_never_changed_shows_its_loss(ClusterKind cluster)
+    public void Change_records_the_data_of_a_release_and_Helm_keeps_the_record(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "recorded");
+        using Shell shell = ns.OperatorShell();
+        var release = new HelmRelease(ns, isSecured: false);
+        release.Install(shell);
+        Assert.Matches("^Data: Skipped.*not recorded", $"{CheckDeeply(shell, HelmRelease.Set)}");
+
+        shell.Ok($"Set-ConsulAutopilot {HelmRelease.Set} @kube -MaxTrailingLogs 500");
+        release.Upgrade();
+        Assert.Matches("^Data: Passed.*recorded identity", $"{CheckDeeply(shell, HelmRelease.Set)}");
+
+        EmptyFolders(ns, shell, HelmRelease.Set);
+        FindLoss(shell, HelmRelease.Set);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Backups_of_an_earlier_StatefulSet_show_a_loss_unless_the_data_was_purged(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "recreated");
+        using Shell shell = ns.OperatorShell();
+        var release = new HelmRelease(ns, isSecured: false);
+        release.Install(shell);
+        string backup = shell.One($"Enable-ConsulBackup {HelmRelease.Set} @kube -StorageSize 1Gi -RunNow").Text("Name");
+
+        new Kubectl(ns).Run($"delete statefulset {HelmRelease.Set} --cascade=foreground");
+        new Kubectl(ns).Run("delete pvc --selector component=server");
+        InstallAgain();
+        Assert.Contains(backup, FindLoss(shell, HelmRelease.Set).Text("Fix"), StringComparison.Ordinal);
+
+        shell.Ok($"Remove-ConsulPetSet {HelmRelease.Set} @kube -PurgeVolumes -Wait");
+        InstallAgain();
+        shell.AssertNoLoss(HelmRelease.Set);
+
+        void InstallAgain()
+        {
+            release.Upgrade();
+            shell.Ok($"Wait-ConsulPetSet {HelmRelease.Set} @kube -For Stable");
+        }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Release_that_was_never_changed_is_unknown_until_its_empty_start_is_accepted(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "lostchart");
         using Shell shell = ns.OperatorShell();
@@ -66,7 +155,8 @@ public sealed class LostDataScenario(ITestOutputHelper output)
 
         LoseAllVolumes(ns, shell, HelmRelease.Set);
 
-        FindLoss(shell, HelmRelease.Set);
+        shell.AcceptData(FindEmptyStart(shell, HelmRelease.Set));
+        shell.AssertNoLoss(HelmRelease.Set);
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
@@ -87,17 +177,13 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         Assert.Matches("consul-server-0.*Do not delete", FindLoss(shell, NewSet).Text("Detail"));
     }
 
-    private void AssertBackupReturns(ClusterKind cluster, string parameters, bool waitsForClaims = false)
+    private void AssertBackupReturns(ClusterKind cluster, string parameters)
     {
         using var ns = new TestNamespace(cluster, "lost");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", parameters);
         shell.Ok("Set-ConsulKey precious kept @kube");
         string good = shell.One(Backup).Text("Name");
-        if (waitsForClaims)
-        {
-            NoLossScenario.WaitUntilFirstClaimsAreDue(ns);
-        }
 
         LoseAllVolumes(ns, shell);
         Assert.Contains(good, FindLoss(shell).Text("Fix"), StringComparison.Ordinal);
@@ -116,6 +202,29 @@ public sealed class LostDataScenario(ITestOutputHelper output)
     {
         ns.LoseVolumes([.. UserData.CurrentServers(ns, set)]);
         shell.Ok($"Wait-ConsulPetSet {set} @kube -For Stable");
+    }
+
+    private static void EmptyFolders(TestNamespace ns, Shell shell, string set = "consul")
+    {
+        string[] servers = [.. UserData.CurrentServers(ns, set)];
+        Dictionary<string, string> pods = ns.Api.PodUids();
+        Array.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "rm -rf /consul/data/*"));
+        ns.Api.KillPods(servers);
+        Wait.Until(() => !servers.Except(ns.ReplacedPods(pods)).Any(), "the Pods are not created again");
+        shell.Ok($"Wait-ConsulPetSet {set} @kube -For Stable");
+    }
+
+    private static PSObject CheckDeeply(Shell shell, string set) =>
+        shell.One($"Test-ConsulPetSet {set} @kube -Deep | Where-Object Name -eq Data");
+
+    private static PSObject FindEmptyStart(Shell shell, string set)
+    {
+        PSObject first = shell.One($"(Test-ConsulPetSet {set} @kube)[0]");
+        Assert.Equal(
+            ("Data", "Unknown", "EmptyStart"),
+            (first.Text("Name"), first.Text("Result"), first.Text("Cause"))
+        );
+        return first;
     }
 
     private PSObject FindLoss(Shell shell, string set = "consul")

@@ -17,18 +17,15 @@ public sealed class NoLossScenario
     public void Slow_first_start_is_no_loss(ClusterKind cluster) => AssertLateStartIsNoLoss(cluster, "pods");
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Late_first_claims_are_no_loss(ClusterKind cluster) =>
+    public void First_claims_within_minutes_are_no_loss(ClusterKind cluster) =>
         AssertLateStartIsNoLoss(cluster, "persistentvolumeclaims");
 
     /// <summary>Waits until a new claim can no longer be one of the first claims of the set.</summary>
-    internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul")
-    {
-        DateTimeOffset created = ns.Api.Get("statefulsets", set).At("metadata.creationTimestamp").GetDateTimeOffset();
-        Wait.Until(() => DateTimeOffset.UtcNow - created > TimeSpan.FromSeconds(35), "the set does not age");
-    }
+    internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul") =>
+        WaitForAge(ns, set, TimeSpan.FromSeconds(305));
 
     /// <summary>Creates the quota 'none', which rejects each object of a resource.</summary>
-    internal static void Forbid(TestNamespace ns, string resource)
+    private static void Forbid(TestNamespace ns, string resource)
     {
         string limit = $"{{ hard: {{ {resource}: '0' }} }}";
         ns.Api.Create($"apiVersion: v1\nkind: ResourceQuota\nmetadata: {{ name: none }}\nspec: {limit}");
@@ -46,12 +43,18 @@ public sealed class NoLossScenario
         Forbid(ns, limitedResource);
         ns.Api.Create(manifest.ServiceManifest);
         ns.Api.Create(manifest.StatefulSet(ns.Cluster.ConsulImage));
-        WaitUntilFirstClaimsAreDue(ns);
+        WaitForAge(ns, "consul", TimeSpan.FromSeconds(35));
 
         ns.Api.Delete("resourcequotas", "none");
         shell.WaitUntilStable();
 
         shell.AssertNoLoss();
+    }
+
+    private static void WaitForAge(TestNamespace ns, string set, TimeSpan age)
+    {
+        DateTimeOffset created = ns.Api.Get("statefulsets", set).At("metadata.creationTimestamp").GetDateTimeOffset();
+        Assert.True(Wait.IsTrueWithin(age * 2, () => DateTimeOffset.UtcNow - created > age), "the set does not age");
     }
 
     private static string SetMesh(string enabled) =>
@@ -70,7 +73,6 @@ public sealed class NoLossScenario
         shell.Bootstrap("consul", parameters);
         shell.Ok("Set-ConsulKey precious kept @kube");
         shell.Ok($"$global:backup = {Backup}");
-        WaitUntilFirstClaimsAreDue(ns);
 
         AssertNoLossAfter("Reset-ConsulPet consul-0, consul-1, consul-2 @kube");
         AssertNoLossAfter($"$backup | Restore-ConsulSnapshot -PreviousPath '{folder.Path}'");

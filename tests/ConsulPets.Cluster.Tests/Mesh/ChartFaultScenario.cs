@@ -37,32 +37,6 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         steps.WaitForCure(TestDeep);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
-    public void Injector_tells_a_loss_from_a_late_first_start_without_Events(ClusterKind cluster)
-    {
-        using var ns = new TestNamespace(cluster, "late-chart");
-        using var chart = new ChartMesh(ns, output);
-        var kubectl = new Kubectl(ns);
-        NoLossScenario.Forbid(ns, "persistentvolumeclaims");
-        chart.StartRelease();
-        NoLossScenario.WaitUntilFirstClaimsAreDue(ns, "consul-server");
-        ns.Api.Delete("resourcequotas", "none");
-        kubectl.Run("rollout status deployment");
-        Wait.Until(() => kubectl.Run("get lease -o name").Length > 0, "the injector creates no Lease");
-        chart.Shell.Ok("Wait-ConsulPetSet consul-server -For Stable");
-        chart.Shell.AssertNoLoss("consul-server", string.Empty);
-
-        kubectl.Run("rollout restart deployment consul-connect-injector");
-        kubectl.Run("rollout status deployment");
-        ns.LoseVolumes("consul-server-0");
-        chart.Shell.Ok("Wait-ConsulPetSet consul-server -For Stable");
-        kubectl.Run("delete events --all");
-
-        PSObject first = chart.Shell.One($"({TestSet})[0]");
-        Assert.Equal("DataLost", first.Text("Cause"));
-        Assert.StartsWith("The servers lost all data", first.Text("Detail"), StringComparison.Ordinal);
-    }
-
     // hashicorp/consul-k8s#2071
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
     public void Killed_injector_names_its_limit_and_its_value(ClusterKind cluster)

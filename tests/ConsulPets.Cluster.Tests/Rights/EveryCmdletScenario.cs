@@ -49,7 +49,7 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         new("rbac.authorization.k8s.io", "clusterroles", "get"),
         new("rbac.authorization.k8s.io", "rolebindings", "get"),
         new("rbac.authorization.k8s.io", "roles", "get"),
-        // HashiCorp's chart, if all claims are younger than the StatefulSet
+        // HashiCorp's chart, if its injector has not synced a resource yet
         new("coordination.k8s.io", "leases", "get"),
         // Clusters with Argo CD or Flux
         new("argoproj.io", "applications", "list"),

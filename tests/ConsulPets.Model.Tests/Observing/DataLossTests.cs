@@ -20,7 +20,7 @@ public sealed class DataLossTests
     private static readonly DataHistory WithoutMesh = new() { Origins = [new("consul-0")] };
 
     [Fact]
-    public void Data_that_began_on_later_claims_is_a_loss() =>
+    public void Data_that_began_on_later_claims_is_a_possible_loss() =>
         Assert.Equal(Yesterday, DataLoss.Find(NewClaims, Since(Yesterday))?.Time);
 
     [Fact]
@@ -60,109 +60,113 @@ public sealed class DataLossTests
     }
 
     [Theory]
-    [InlineData(1, false, false)]
-    [InlineData(1, true, true)]
-    [InlineData(25, false, true)]
-    public void Claims_from_the_first_day_are_a_loss_only_after_earlier_Pods(int hours, bool hadPods, bool isLoss)
+    [InlineData(4, false)]
+    [InlineData(6, true)]
+    public void Later_claims_are_a_possible_loss_unless_they_came_within_minutes(int minutes, bool isReported)
     {
-        DateTimeOffset time = Created.AddHours(hours);
-        DataHistory history = Since(time) with { HasEarlierPods = hadPods };
+        DateTimeOffset time = Created.AddMinutes(minutes);
 
-        Assert.Equal(isLoss, DataLoss.Find(WithClaimsFrom(time, time, time), history) is not null);
+        Assert.Equal(isReported, DataLoss.Find(WithClaimsFrom(time, time, time), Since(time)) is { IsInferred: true });
     }
 
     [Fact]
-    public void Late_claims_without_evidence_are_a_possible_loss()
+    public void Other_identity_is_a_loss_on_the_first_claims_and_after_any_acceptance()
     {
-        DateTimeOffset time = Created.AddHours(1);
-        DataHistory history = Since(time);
+        PetSetObservation set = Recorded(FirstClaims, "earlier");
+        PetSetObservation acceptedSet = set.Workload(static workload => workload with { AcceptedLoss = Given.Now });
 
-        Assert.Equal(time, DataLoss.FindPossible(WithClaimsFrom(time, time, time), history)?.Time);
-        Assert.Null(DataLoss.FindPossible(FirstClaims, history));
+        Assert.True(DataLoss.Find(set, Since(Yesterday)) is { IsInferred: false } loss && loss.Time == Yesterday);
+        Assert.True(DataLoss.Find(acceptedSet, Since(Yesterday)) is { IsInferred: false, Time: null });
     }
 
     [Fact]
-    public void Second_loss_on_the_first_day_needs_no_Event()
+    public void Data_that_is_older_than_the_set_does_not_date_the_loss()
     {
-        DateTimeOffset time = Created.AddHours(2);
-        PetSetObservation set = WithClaimsFrom(time, time, time)
-            .Workload(static workload => workload with { AcceptedLoss = Created.AddHours(1) });
+        PetSetObservation set = Recorded(FirstClaims, "earlier");
 
-        Assert.NotNull(DataLoss.Find(set, Since(time)));
+        Cause cause = DataLoss.Find(set, Since(Created.AddDays(-1)))!.ToCause(set.Workload);
+
+        Assert.Contains("snapshot of another cluster", cause.Detail, StringComparison.Ordinal);
+        Assert.Contains($"data-identity=domain/{set.Workload.Uid}", cause.Remedy, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(-10, false)]
-    [InlineData(-60, true)]
-    [InlineData(10, true)]
-    public void Claims_after_days_can_be_the_first_if_a_quota_changed_just_before(int minutes, bool isLoss)
+    [InlineData(true, false)]
+    [InlineData(null, false)]
+    [InlineData(false, true)]
+    public void Equal_identity_ends_all_doubt_unless_other_servers_can_have_it(bool? isOwn, bool isLoss)
     {
-        DataHistory history = Since(Yesterday) with { QuotaChanges = [Yesterday.AddMinutes(minutes)] };
+        DataHistory history = Since(Yesterday, isOwn) with { Backups = [Backup(Created.AddDays(1))] };
 
-        Assert.Equal(isLoss, DataLoss.Find(NewClaims, history) is not null);
+        Assert.Equal(isLoss, DataLoss.Find(Recorded(NewClaims, "domain"), history) is not null);
     }
 
+    [Fact]
+    public void Record_does_not_count_after_the_set_has_become_a_secondary_datacenter() =>
+        Assert.Null(DataLoss.Find(Recorded(FirstClaims, "earlier"), Since(Created, isOwn: false)));
+
     [Theory]
-    [InlineData(true, 9, false)]
-    [InlineData(true, 0, false)]
-    [InlineData(true, 5, true)]
-    [InlineData(false, 9, true)]
-    public void Claims_after_days_can_be_the_first_if_the_only_edit_can_have_added_the_replicas(
-        bool hasOneEdit,
-        int dayOfEdit,
-        bool isLoss
-    )
+    [InlineData("domain", false)]
+    [InlineData("third", true)]
+    public void Unfinished_restore_excuses_only_its_own_data(string restored, bool isLoss)
     {
-        PetSetObservation set = NewClaims.Workload(workload =>
-            workload with
-            {
-                HasOneEdit = hasOneEdit,
-                ChangedAt = Created.AddDays(dayOfEdit),
-            }
-        );
+        PetSetObservation set = Recorded(FirstClaims, "earlier")
+            .Workload(workload => workload with { RestoredIdentity = restored });
 
         Assert.Equal(isLoss, DataLoss.Find(set, Since(Yesterday)) is not null);
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(60, true)]
-    [InlineData(-60, true)]
-    public void Claims_after_days_can_be_the_first_if_the_injector_reached_a_server_just_afterward(
-        int minutes,
-        bool isLoss
-    )
+    [InlineData("domain", false)]
+    [InlineData("other", true)]
+    public void Later_snapshot_ends_a_loss_unless_it_is_from_the_empty_servers(string domain, bool isRepaired)
     {
-        DataHistory history = Since(Yesterday) with { InjectorStart = Yesterday.AddMinutes(minutes) };
+        DataLoss loss = DataLoss.Find(Recorded(FirstClaims, "earlier"), Since(Yesterday))!;
 
-        Assert.Equal(isLoss, DataLoss.Find(NewClaims, history) is not null);
+        Assert.Equal(isRepaired, loss.IsRepairedBy(Given.Now, domain));
+    }
+
+    [Fact]
+    public void Identity_is_recorded_only_if_it_is_known_to_hide_no_loss()
+    {
+        DataHistory history = Since(Yesterday);
+        PetSetObservation withoutVolume = FirstClaims.Pod("consul-0", static pod => pod with { KeepsData = false });
+
+        Assert.Equal("domain", DataIdentity.FindRecordable(FirstClaims, history));
+        Assert.Null(DataIdentity.FindRecordable(NewClaims, history));
+        Assert.Null(DataIdentity.FindRecordable(withoutVolume, history));
+        Assert.Null(DataIdentity.FindRecordable(FirstClaims, history with { LacksEvidence = true }));
+        Assert.Null(DataIdentity.FindRecordable(FirstClaims, Since(Yesterday, isOwn: null)));
+        Assert.Null(DataIdentity.FindRecordable(Recorded(FirstClaims, "earlier"), history));
     }
 
     [Theory]
-    [InlineData(1, true)]
-    [InlineData(-1, false)]
-    public void Injector_shows_a_loss_on_the_first_day_unless_it_is_from_an_earlier_installation(
-        int minutes,
-        bool isLoss
+    [InlineData("PrimaryDatacenter", "dc1", true)]
+    [InlineData("PrimaryDatacenter", "", true)]
+    [InlineData("PrimaryDatacenter", "other", false)]
+    [InlineData("ConnectCAConfig.cluster_id", "pinned", false)]
+    public void Only_a_primary_datacenter_without_a_cluster_ID_has_its_own_identity(
+        string name,
+        string value,
+        bool isOwn
     )
     {
-        DateTimeOffset time = Created.AddHours(1);
-        DataHistory history = Since(time) with { InjectorStart = Created.AddMinutes(minutes) };
+        var settings = new Dictionary<string, string> { ["Datacenter"] = "dc1", [name] = value };
 
-        Assert.Equal(isLoss, DataLoss.Find(WithClaimsFrom(time, time, time), history) is not null);
+        Assert.Equal(isOwn, DataIdentity.ChoosesTrustDomain(settings));
     }
 
     [Theory]
     [InlineData(false, CheckResult.Unknown, "EmptyStart", "Unknown")]
     [InlineData(true, CheckResult.Failed, "DataLost", "Degraded")]
-    public void Late_claims_are_never_healthy_and_are_called_lost_only_after_earlier_servers(
-        bool hadPods,
+    public void Late_claims_are_never_healthy_and_are_called_lost_only_with_a_record(
+        bool hasRecord,
         CheckResult result,
         string cause,
         string status
     )
     {
-        DataLoss? loss = DataLoss.Find(NewClaims, Since(Yesterday) with { HasEarlierPods = hadPods });
+        DataLoss? loss = DataLoss.Find(Recorded(NewClaims, hasRecord ? "earlier" : null), Since(Yesterday));
 
         CheckInput input = CheckInput.Of(NewClaims).Diagnosed(new() { Loss = loss });
 
@@ -171,21 +175,12 @@ public sealed class DataLossTests
         Assert.Equal(status, PetSetHealth.Evaluate(input.Observation, new ServerMatcher(input.Observation)).Status);
     }
 
-    [Fact]
-    public void Claims_from_the_first_day_do_not_pass_if_the_Events_cannot_be_read()
-    {
-        DateTimeOffset time = Created.AddHours(1);
-        DataHistory history = Since(time) with { HasEarlierPods = null };
-
-        Assert.True(DataLoss.Find(WithClaimsFrom(time, time, time), history)?.IsInferred);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Only_a_known_loss_refuses_a_later_backup_and_explains_a_timeout(bool hadPods)
+    public void Only_a_known_loss_refuses_a_later_backup_and_explains_a_timeout(bool hasRecord)
     {
-        DataLoss loss = DataLoss.Find(NewClaims, Since(Yesterday) with { HasEarlierPods = hadPods })!;
+        DataLoss loss = DataLoss.Find(Recorded(NewClaims, hasRecord ? "earlier" : null), Since(Yesterday))!;
         PetSetObservation set = NewClaims with { Cause = loss.ToCause(NewClaims.Workload) };
         var backup = new ConsulBackup
         {
@@ -209,8 +204,8 @@ public sealed class DataLossTests
         };
         var timeout = new ConsulPetsException(ErrorId.WaitTimedOut, "Timed out.", "Wait again.", "consul");
 
-        Assert.Equal(hadPods, RestoreRules.CheckIsFromBeforeLoss(request, loss, set.Workload) is not null);
-        Assert.Equal(hadPods, CauseErrors.Explain(timeout, set, "Wait-ConsulPetSet", []).HasCause);
+        Assert.Equal(hasRecord, RestoreRules.CheckIsFromBeforeLoss(request, loss, set.Workload) is not null);
+        Assert.Equal(hasRecord, CauseErrors.Explain(timeout, set, "Wait-ConsulPetSet", []).HasCause);
     }
 
     [Fact]
@@ -235,9 +230,28 @@ public sealed class DataLossTests
         Assert.StartsWith("Get-ConsulBackup", cause.Fix?.ToCommandText(FirstClaims.Workload), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("the Helm release 'consul'", true)]
+    public void Backup_of_an_earlier_StatefulSet_shows_a_loss_only_if_a_tool_has_created_it_again(
+        string? tool,
+        bool isLoss
+    )
+    {
+        PetSetObservation set = FirstClaims.Workload(workload => workload with { DeploymentTool = tool });
+        DatedBackup[] backups = [Backup(Created.AddDays(-1))];
+
+        Assert.Equal(isLoss, DataLoss.Find(set, Since(Created) with { Backups = backups }) is not null);
+        Assert.Equal(isLoss, DataLoss.Find(set, WithoutMesh with { Backups = backups }) is not null);
+    }
+
     [Fact]
-    public void Backup_of_a_removed_set_shows_no_loss() =>
-        Assert.Null(DataLoss.Find(FirstClaims, Since(Created) with { Backups = [Backup(Created.AddDays(-1))] }));
+    public void Backup_of_the_same_claims_counts_after_the_StatefulSet_was_created_again()
+    {
+        PetSetObservation set = FirstClaims.Workload(static workload => workload with { Created = Given.Now });
+
+        Assert.NotNull(DataLoss.Find(set, Since(Yesterday) with { Backups = [Backup(Created.AddDays(1))] }));
+    }
 
     [Fact]
     public void Servers_without_volumes_may_start_empty() =>
@@ -292,8 +306,22 @@ public sealed class DataLossTests
         Assert.Equal(["consul-0"], DataLoss.FindSurvivors(FirstClaims, [earlier, later]));
     }
 
-    private static DataHistory Since(DateTimeOffset start) =>
-        new() { Origins = [new("consul-0") { TrustDomain = "domain", Start = start }], HasEarlierPods = false };
+    private static DataHistory Since(DateTimeOffset start, bool? isOwn = true) =>
+        new()
+        {
+            Origins =
+            [
+                new("consul-0")
+                {
+                    TrustDomain = "domain",
+                    HasOwnDomain = isOwn,
+                    Start = start,
+                },
+            ],
+        };
+
+    private static PetSetObservation Recorded(PetSetObservation set, string? identity) =>
+        set.Workload(workload => workload with { RecordedIdentity = identity });
 
     private static DatedBackup Backup(DateTimeOffset time) => new($"{time:o}", time, IsTested: true);
 

@@ -37,7 +37,7 @@ public sealed class PetSetStatusTests
         [@"^v1/operator/autopilot/health: .*(Leader|Voter) is"] = "The Raft configuration is judged instead.",
         [@"^v1/operator/raft/configuration: .*Leader is"] = "The address in v1/status/leader is judged instead.",
         [@"^v1/status/peers"] = "It is only needed if the Raft configuration cannot be read.",
-        [@"^v1/connect/ca/roots\?stale"] = "The check Data only compares this response between the servers.",
+        [@"^v1/connect/ca/roots\?stale"] = "The check Data only compares the trust domain of this response.",
         [@"IntermediateCerts is empty"] = "The built-in CA of a primary datacenter needs no intermediate certificate.",
 
         [@"^v1/agent/members\?wan=1: (consul-server|west)-"] = "The LAN pool is judged for the set's own servers.",

@@ -19,7 +19,7 @@ internal sealed partial class DiagnosisReader
                 cancellationToken
             ),
             Loss = DataLoss.Find(set, await historyTask),
-            PossibleLoss = DataLoss.FindPossible(set, await historyTask),
+            Identity = DataIdentity.Find(set, await historyTask),
         };
         if (!Causes.HasSymptoms(set))
         {

@@ -28,6 +28,7 @@ internal static class ObjectNormalizer
         UnfinishedOperation.GuardedRepairAnnotation,
         UnfinishedOperation.RepairIndexAnnotation,
         DataLoss.AcceptedAnnotation,
+        DataIdentity.AnnotationName,
         TemporarySelector.Annotation,
     ];
 

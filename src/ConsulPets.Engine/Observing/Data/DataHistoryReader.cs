@@ -38,8 +38,9 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             Origins = await origins,
             Backups = await backups ?? [],
             FormerClaims = await formerClaims ?? [],
+            LacksEvidence = await backups is null || await formerClaims is null,
         };
-        if (history.Start is null && DataLoss.HasOnlyLaterClaims(set))
+        if (history.Start is null && DataLoss.HasOnlyLaterClaims(set, history))
         {
             history = history with
             {
@@ -47,20 +48,7 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
             };
         }
 
-        if (DataLoss.FindLateStart(set) is not { } start || DataLoss.Find(set, history) is null)
-        {
-            return history;
-        }
-
-        return history with
-        {
-            HasEarlierPods = await cluster.ReadOptionalAsync(
-                token => HasEarlierPodsAsync(start, token),
-                cancellationToken
-            ),
-            InjectorStart = await cluster.ReadOptionalAsync(ReadInjectorStartAsync, cancellationToken),
-            QuotaChanges = await cluster.ReadOptionalAsync(ReadQuotaChangesAsync, cancellationToken) ?? [],
-        };
+        return history;
     }
 
     /// <summary>Returns the loss only if a server still has the earlier data. That needs fewer requests.</summary>
@@ -126,54 +114,6 @@ internal sealed class DataHistoryReader(ClusterConnection cluster, PetSetObserva
                 .Where(claim => set.Claims.All(ownClaim => ownClaim.Created > claim.Created))
                 .OrderBy(static claim => claim.Name, PodNameComparer.Instance),
         ];
-    }
-
-    private async Task<bool?> HasEarlierPodsAsync(DateTimeOffset start, CancellationToken cancellationToken)
-    {
-        if (set.Pods is not [var pod, ..])
-        {
-            return false;
-        }
-
-        IReadOnlyList<JsonElement> events = await cluster.Api.ListAsync(
-            KubernetesResource.Events,
-            workload.Namespace,
-            null,
-            $"involvedObject.kind=Pod,involvedObject.name={pod.Name},involvedObject.uid!={pod.Uid}",
-            cancellationToken
-        );
-        return events
-            .Select(static item => item.Time("metadata", "creationTimestamp"))
-            .Any(time => time >= workload.Created && time <= start);
-    }
-
-    // The injector creates its Lease after it has first reached a server. Restarts and upgrades keep that Lease.
-    private async Task<DateTimeOffset?> ReadInjectorStartAsync(CancellationToken cancellationToken)
-    {
-        if (!workload.IsFromChart)
-        {
-            return null;
-        }
-
-        JsonElement? lease = await cluster.Api.FindAsync(
-            KubernetesResource.Leases,
-            workload.Namespace,
-            ChartNames.InjectorLease,
-            cancellationToken
-        );
-        return lease?.Created();
-    }
-
-    private async Task<DateTimeOffset[]> ReadQuotaChangesAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<JsonElement> quotas = await cluster.Api.ListAsync(
-            KubernetesResource.Quotas,
-            workload.Namespace,
-            null,
-            null,
-            cancellationToken
-        );
-        return [.. quotas.Select(static quota => quota.LastWriteTime("spec")).OfType<DateTimeOffset>()];
     }
 
     private async Task<bool> IsFirstTermAsync(CancellationToken cancellationToken)

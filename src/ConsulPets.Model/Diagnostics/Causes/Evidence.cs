@@ -25,8 +25,8 @@ internal sealed record Evidence
     /// <summary>Read for each set with a leader, because such a set looks healthy.</summary>
     public DataLoss? Loss { get; init; }
 
-    /// <inheritdoc cref="DataLoss.FindPossible"/>
-    public DataLoss? PossibleLoss { get; init; }
+    /// <inheritdoc cref="DataIdentity.Find"/>
+    public string? Identity { get; init; }
 
     public IReadOnlyList<ObservedDisk> Disks { get; init; } = [];
 

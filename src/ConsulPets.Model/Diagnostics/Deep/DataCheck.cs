@@ -10,10 +10,7 @@ internal static class DataCheck
 
     /// <summary>Returns what the check judges. Null if it does not run.</summary>
     public static object? FindSubject(PetSetSurroundings surroundings) =>
-        surroundings.Evidence.Loss
-        ?? surroundings.Evidence.PossibleLoss
-        ?? (object?)surroundings.Deep
-        ?? surroundings.Entries;
+        surroundings.Evidence.Loss ?? (object?)surroundings.Deep ?? surroundings.Entries;
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -22,16 +19,10 @@ internal static class DataCheck
             return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
         }
 
-        CheckVerdict? comparison = subject.Surroundings switch
-        {
-            { Deep: { } deep } => Run(subject, deep.Data),
-            { Entries: { } entries } => CheckEntries(subject, entries),
-            _ => null,
-        };
-        bool hasFinding = comparison is { Result: not (CheckResult.Passed or CheckResult.Skipped) };
-        return subject.Surroundings.Evidence.PossibleLoss is { } possibleLoss && !hasFinding
-            ? CheckVerdict.Skipped(possibleLoss.DescribeAsPossible(subject.Workload))
-            : comparison!;
+        CheckVerdict comparison = subject.Surroundings.Deep is { } deep
+            ? Run(subject, deep.Data)
+            : CheckEntries(subject, subject.Surroundings.Entries!);
+        return comparison.Result == CheckResult.Passed ? AddIdentity(subject, comparison) : comparison;
     }
 
     public static CheckVerdict Run(CheckSubject subject, DataSurvey survey)
@@ -47,6 +38,23 @@ internal static class DataCheck
         }
 
         return CheckCompleteness(subject, survey) ?? ReportSameData(subject, survey);
+    }
+
+    // Servers that agree with each other can all have started empty.
+    private static CheckVerdict AddIdentity(CheckSubject subject, CheckVerdict comparison)
+    {
+        string? identity = subject.Surroundings.Evidence.Identity;
+        if (DataLossAdvice.DescribeMissingComparison(identity, subject.Workload) is { } reason)
+        {
+            return CheckVerdict.Skipped($"{comparison.Detail} {reason}");
+        }
+
+        return identity is null
+            ? comparison
+            : comparison with
+            {
+                Detail = $"{comparison.Detail} The data has the recorded identity.",
+            };
     }
 
     // The user has not asked for this comparison, so only a difference fails a gate.

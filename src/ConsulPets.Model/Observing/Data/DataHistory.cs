@@ -5,7 +5,7 @@ internal sealed record DataHistory
 {
     public IReadOnlyList<DataOrigin> Origins { get; init; } = [];
 
-    /// <summary>The backups on the volume, newest first.</summary>
+    /// <summary>The backups on the volume since the user last purged the data, newest first.</summary>
     public IReadOnlyList<DatedBackup> Backups { get; init; } = [];
 
     /// <summary>The claims of the servers of the same Helm release under another name.</summary>
@@ -14,14 +14,8 @@ internal sealed record DataHistory
     /// <summary>Whether the servers have had only one leader. Only read if nothing else can date the data.</summary>
     public bool IsFirstTerm { get; init; }
 
-    /// <summary>Whether Events show a server before the current claims. Null if they were not read.</summary>
-    public bool? HasEarlierPods { get; init; }
-
-    /// <summary>When the chart's injector first reached a server. Only read if later claims suggest a loss.</summary>
-    public DateTimeOffset? InjectorStart { get; init; }
-
-    /// <summary>When the quotas of the namespace last changed. Only read if later claims suggest a loss.</summary>
-    public IReadOnlyList<DateTimeOffset> QuotaChanges { get; init; } = [];
+    /// <summary>Whether the backups or the claims of the release could not be read.</summary>
+    public bool LacksEvidence { get; init; }
 
     /// <summary>When the newest copy of the data began. Null if that is unknown.</summary>
     public DateTimeOffset? Start => Origins.Max(static origin => origin.Start);
@@ -36,6 +30,12 @@ internal sealed record DataOrigin(string Pod)
 {
     /// <summary>The name that the first leader gave to the service mesh. Null if the mesh is off.</summary>
     public string? TrustDomain { get; init; }
+
+    /// <summary>
+    /// Whether servers that start empty choose another trust domain. A secondary datacenter gets that of its primary,
+    /// and the setting <c>cluster_id</c> pins it. Null if the token cannot read the settings.
+    /// </summary>
+    public bool? HasOwnDomain { get; init; }
 
     /// <summary>When the first leader created the root certificate of the mesh. Null for any other root.</summary>
     public DateTimeOffset? Start { get; init; }

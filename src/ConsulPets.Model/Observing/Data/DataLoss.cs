@@ -4,23 +4,15 @@ namespace ConsulPets.Observing;
 /// A loss of all data: the servers have a leader again, but it has started empty. The checks, updates, repairs,
 /// snapshots, and restores all follow this verdict.
 /// </summary>
-/// <param name="Time">When the servers started empty. Null only beside survivors.</param>
+/// <param name="Time">When the servers started empty. Null if nothing dates the loss.</param>
 internal sealed record DataLoss(DateTimeOffset? Time)
 {
     /// <summary>The annotation of a workload with the time up to which losses are dealt with.</summary>
     public const string AcceptedAnnotation = "consulpets.io/accepted-loss";
 
-    // Kubernetes creates the first claims with their StatefulSet, even if it cannot start or provision anything yet.
-    private static readonly TimeSpan MaxFirstClaimDelay = TimeSpan.FromSeconds(30);
-
-    // A quota can reject the first claims until a person raises it, and a StatefulSet can begin without replicas.
-    private static readonly TimeSpan MaxSetupTime = TimeSpan.FromDays(1);
-
-    // The controller tries to create a rejected claim again after at most 1,000 seconds.
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(17);
-
-    // An injector without servers crashes, and the kubelet starts it again after at most five minutes.
-    private static readonly TimeSpan MaxInjectorDelay = TimeSpan.FromMinutes(10);
+    // Kubernetes creates the first claims with their StatefulSet, unless a quota rejects them or there are no replicas.
+    // A user who corrects that at once has not stored any data yet.
+    private static readonly TimeSpan MaxFirstClaimDelay = TimeSpan.FromMinutes(5);
 
     // The clocks of nodes and of the API server differ by less, and no server gets a copy of the data this fast.
     private static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
@@ -30,6 +22,9 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
     /// <summary>The trust domain of their data. Null if the mesh is off.</summary>
     public string? SurvivorDomain { get; init; }
+
+    /// <summary>The identity of the data that the servers have now. Null if they have none of their own.</summary>
+    public string? Identity { get; init; }
 
     /// <inheritdoc cref="DataHistory.FormerClaims"/>
     public IReadOnlyList<string> FormerClaims { get; init; } = [];
@@ -58,34 +53,40 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             return null;
         }
 
-        // Older backups are from a set that somebody has removed.
-        DatedBackup[] backups = [.. history.Backups.Where(backup => backup.Time >= set.Workload.Created)];
-        DateTimeOffset? time = history.Start is { } start
-            ? FindLossByAge(set, history, backups, start)
-            : FindLossWithoutAge(set, history, backups);
-        if (time is null || time <= set.Workload.AcceptedLoss)
+        ObservedWorkload workload = set.Workload;
+        string? identity = DataIdentity.Find(set, history);
+        bool isCompared = identity is not null && workload.RecordedIdentity is not null;
+        if (isCompared && (identity == workload.RecordedIdentity || identity == workload.RestoredIdentity))
+        {
+            return null;
+        }
+
+        DatedBackup[] backups = GetOwnBackups(set, history);
+        DateTimeOffset? time = isCompared
+            ? DateChangeOfIdentity(set, history, backups)
+            : FindLossTime(set, history, backups);
+        if (time <= workload.AcceptedLoss)
+        {
+            time = null;
+        }
+
+        if (time is null && !isCompared)
         {
             return null;
         }
 
         DatedBackup[] earlierBackups = [.. backups.Where(backup => backup.Time < time)];
-        bool hasRunBefore = earlierBackups.Length > 0 || (HasOnlyLaterClaims(set) && HadEarlierServers(set, history));
-        bool isRenamed = set.Workload.AcceptedLoss is null && !hasRunBefore;
+        bool hadData = isCompared || earlierBackups.Length > 0;
+        bool isRenamed = workload.AcceptedLoss is null && !hadData;
         return new DataLoss(time)
         {
+            Identity = identity,
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
-            LastBackup = FindLastBackup(earlierBackups, set.Workload),
+            LastBackup = FindLastBackup(earlierBackups, workload),
             HasEarlierBackup = earlierBackups.Length > 0,
-            IsInferred = !hasRunBefore && history.FormerClaims.Count == 0,
+            IsInferred = !hadData && history.FormerClaims.Count == 0,
         };
     }
-
-    /// <summary>
-    /// Returns an empty start on claims that can be the first ones, or can have replaced them. A set without a loss
-    /// keeps no evidence that decides this.
-    /// </summary>
-    public static DataLoss? FindPossible(PetSetObservation set, DataHistory history) =>
-        Find(set, history) is null ? Find(set, history with { HasEarlierPods = true }) : null;
 
     /// <summary>
     /// Returns the loss that the next backup Job can report, if nothing dates the data. Null if there can be none.
@@ -128,52 +129,26 @@ internal sealed record DataLoss(DateTimeOffset? Time)
     public static bool KeepsData(PetSetObservation set) =>
         set.Workload.Kind == PetSetKind.StatefulSet && set.Pods.All(static pod => pod.KeepsData);
 
-    /// <summary>Returns whether the StatefulSet has no claim from the time of its creation.</summary>
-    public static bool HasOnlyLaterClaims(PetSetObservation set) =>
-        FindOldestClaimTime(set) - set.Workload.Created > MaxFirstClaimDelay;
-
-    /// <summary>
-    /// Returns the time before which an Event about another Pod shows that the current claims are not the first ones.
-    /// Null if a claim is as old as the StatefulSet.
-    /// </summary>
-    public static DateTimeOffset? FindLateStart(PetSetObservation set) =>
-        HasOnlyLaterClaims(set) ? FindOldestClaimTime(set) + MaxFirstClaimDelay : null;
-
-    /// <summary>Returns whether a snapshot of these servers can have the lost data.</summary>
-    public bool IsRepairedBy(DateTimeOffset? snapshotTime) => Survivors.Count > 0 || snapshotTime < Time;
-
-    private static bool HadEarlierClaims(PetSetObservation set, DataHistory history) =>
-        HasOnlyLaterClaims(set) && (HadEarlierServers(set, history) || !CanBeFirstClaims(set, history));
-
-    // An injector's Lease that is older than the StatefulSet is from another installation.
-    private static bool HadEarlierServers(PetSetObservation set, DataHistory history)
+    /// <summary>Returns whether all claims are younger than the StatefulSet, or than one of its backups.</summary>
+    public static bool HasOnlyLaterClaims(PetSetObservation set, DataHistory history)
     {
-        DateTimeOffset? beforeClaims = FindOldestClaimTime(set) - SameMoment;
-        bool servedInjector = history.InjectorStart > set.Workload.Created && history.InjectorStart < beforeClaims;
-        return history.HasEarlierPods == true || servedInjector || set.Workload.AcceptedLoss < beforeClaims;
+        DateTimeOffset? claimTime = FindOldestClaimTime(set);
+        bool hasEarlierBackup = GetOwnBackups(set, history).Any(backup => backup.Time < claimTime);
+        return hasEarlierBackup || claimTime - set.Workload.Created > MaxFirstClaimDelay;
     }
 
-    private static bool CanBeFirstClaims(PetSetObservation set, DataHistory history)
+    /// <summary>Returns whether a restore brings other data than the servers have had since the loss.</summary>
+    public bool IsRepairedBy(DateTimeOffset? snapshotTime, string? snapshotDomain)
     {
-        if (history.HasEarlierPods is null)
-        {
-            return false;
-        }
+        bool hasOtherIdentity = Identity is not null && snapshotDomain != Identity;
+        return Survivors.Count > 0 || snapshotTime < Time || hasOtherIdentity;
+    }
 
-        ObservedWorkload workload = set.Workload;
-        DateTimeOffset claimTime = FindOldestClaimTime(set)!.Value;
-
-        // The API server records no time for 'kubectl scale'.
-        bool isEditUndated = workload.ChangedAt is not { } editTime || editTime - workload.Created < SameMoment;
-        bool canHaveBegunEmpty =
-            workload.HasOneEdit && (isEditUndated || IsJustBeforeClaims(workload.ChangedAt!.Value));
-        bool isDuringSetup = claimTime - workload.Created < MaxSetupTime;
-        bool isFirstForInjector =
-            history.InjectorStart >= claimTime
-            && history.InjectorStart < (history.Start ?? claimTime) + MaxInjectorDelay;
-        return isDuringSetup || canHaveBegunEmpty || isFirstForInjector || history.QuotaChanges.Any(IsJustBeforeClaims);
-
-        bool IsJustBeforeClaims(DateTimeOffset time) => time <= claimTime && claimTime - time < MaxRetryDelay;
+    // A tool can create its StatefulSet again without anybody noticing. A user who does that has chosen a new start.
+    private static DatedBackup[] GetOwnBackups(PetSetObservation set, DataHistory history)
+    {
+        bool isFromTool = set.Workload.DeploymentTool is not null || set.Workload.IsFromChart;
+        return [.. history.Backups.Where(backup => isFromTool || backup.Time >= GetFirstStart(set))];
     }
 
     // After an earlier loss that nobody has dealt with, only the user knows whether the later backups have the data.
@@ -186,15 +161,26 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         return hasOpenLoss ? null : last;
     }
 
-    private static DateTimeOffset? FindLossByAge(
+    // Data that is older than the set is from the snapshot of another cluster, so its age says nothing about the loss.
+    private static DateTimeOffset? DateChangeOfIdentity(
         PetSetObservation set,
         DataHistory history,
-        DatedBackup[] backups,
-        DateTimeOffset start
+        DatedBackup[] backups
     )
     {
+        DateTimeOffset? time = history.Start ?? FindLossWithoutAge(set, history, backups);
+        return time >= GetFirstStart(set) ? time : null;
+    }
+
+    private static DateTimeOffset? FindLossTime(PetSetObservation set, DataHistory history, DatedBackup[] backups)
+    {
+        if (history.Start is not { } start)
+        {
+            return FindLossWithoutAge(set, history, backups);
+        }
+
         bool beganOnTheseClaims = start >= FindOldestClaimTime(set) - SameMoment;
-        bool hadOtherClaims = HadEarlierClaims(set, history) || history.FormerClaims.Count > 0;
+        bool hadOtherClaims = HasOnlyLaterClaims(set, history) || history.FormerClaims.Count > 0;
         bool hasEarlierBackup = backups.Any(backup => backup.Time < start);
         return (hadOtherClaims && beganOnTheseClaims) || hasEarlierBackup ? start : null;
     }
@@ -208,7 +194,7 @@ internal sealed record DataLoss(DateTimeOffset? Time)
 
         // Servers that get new volumes one at a time elect another leader.
         bool beganOnTheseClaims = history.IsFirstTerm || wereEmptyTogether;
-        bool hasLostClaims = (HadEarlierClaims(set, history) && beganOnTheseClaims) || history.FormerClaims.Count > 0;
+        bool hasLostClaims = (HasOnlyLaterClaims(set, history) && beganOnTheseClaims) || history.FormerClaims.Count > 0;
         bool isAlone = !MergedClusters.HasExternalServers(set.Pods, set.Consul?.Members ?? []);
         DateTimeOffset? byClaims = hasLostClaims && isAlone ? FindOldestClaimTime(set) : null;
         DateTimeOffset? byBackups = backups
@@ -216,6 +202,10 @@ internal sealed record DataLoss(DateTimeOffset? Time)
             ?.Time.AddSeconds(1);
         return new[] { byClaims, byBackups }.Max();
     }
+
+    // A StatefulSet that was created again is younger than its claims.
+    private static DateTimeOffset GetFirstStart(PetSetObservation set) =>
+        FindOldestClaimTime(set) is { } time && time < set.Workload.Created ? time : set.Workload.Created;
 
     private static DateTimeOffset? FindOldestClaimTime(PetSetObservation set) =>
         GetDataClaims(set).Min(static claim => claim.Created);

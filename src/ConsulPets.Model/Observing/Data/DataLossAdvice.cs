@@ -25,6 +25,16 @@ internal static class DataLossAdvice
             };
         }
 
+        if (loss.Time is null)
+        {
+            cause = cause with
+            {
+                Detail =
+                    "The servers have lost the data that was recorded for them. "
+                    + "They started empty, or another tool has restored the snapshot of another cluster.",
+            };
+        }
+
         if (loss.IsInferred)
         {
             Advice otherwise = Advice.Run("Otherwise, to end this finding", Accept(loss, workload));
@@ -84,13 +94,25 @@ internal static class DataLossAdvice
         };
     }
 
-    /// <summary>Returns the note for the result of <see cref="DataLoss.FindPossible"/>.</summary>
-    public static string DescribeAsPossible(this DataLoss loss, ObservedWorkload workload)
+    /// <summary>Returns why the identity of the data was not compared. Null if it was, or if there is none.</summary>
+    /// <param name="identity">The result of <see cref="DataIdentity.Find"/>.</param>
+    public static string? DescribeMissingComparison(string? identity, ObservedWorkload workload)
     {
-        Advice acceptance = Advice.Run("Otherwise, to end this note", Accept(loss, workload));
-        return $"The servers started empty{FormatTime(loss)}, later than their StatefulSet was created. "
-            + $"Nothing shows whether that was their first start. If they had data before, see {Runbook}. "
-            + acceptance.Format(workload.Scope);
+        if (identity is null)
+        {
+            return workload.RecordedIdentity is null
+                ? null
+                : "Whether this is the recorded data is unknown, because the servers report no identity of their own.";
+        }
+
+        if (workload.RecordedIdentity is not null)
+        {
+            return null;
+        }
+
+        const string Reason =
+            "Whether this is the same data as before is unknown, because its identity is not recorded.";
+        return Advice.Run($"{Reason} To record it", Record(identity, workload)).Format(workload.Scope);
     }
 
     /// <summary>Returns the error of a command that cannot continue because of the loss.</summary>
@@ -114,7 +136,24 @@ internal static class DataLossAdvice
 
     private static ShellCommand Accept(DataLoss loss, ObservedWorkload workload)
     {
-        string annotation = $"{DataLoss.AcceptedAnnotation}={loss.FormatAcceptance()}";
-        return $"kubectl annotate statefulset {workload.Name} {annotation} --overwrite";
+        if (loss.Time is null)
+        {
+            return Record(loss.Identity!, workload);
+        }
+
+        string acceptance = $"{DataLoss.AcceptedAnnotation}={loss.FormatAcceptance()}";
+        if (loss.Identity is null)
+        {
+            return $"kubectl annotate statefulset {workload.Name} {acceptance} --overwrite";
+        }
+
+        string record = FormatRecord(loss.Identity, workload);
+        return $"kubectl annotate statefulset {workload.Name} {acceptance} {record} --overwrite";
     }
+
+    private static ShellCommand Record(string identity, ObservedWorkload workload) =>
+        $"kubectl annotate statefulset {workload.Name} {FormatRecord(identity, workload)} --overwrite";
+
+    private static string FormatRecord(string identity, ObservedWorkload workload) =>
+        $"{DataIdentity.AnnotationName}={DataIdentity.Format(identity, workload.Uid)}";
 }

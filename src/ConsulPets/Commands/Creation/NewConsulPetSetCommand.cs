@@ -3,6 +3,7 @@ using System.Management.Automation;
 using System.Text.Json.Nodes;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Agents;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Security;
@@ -381,7 +382,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         PetSetObservation observation = shouldWait
             ? await WaitConsulPetSetCommand.WaitAsync(this, cluster, set, WaitCondition.Stable, TimeoutSeconds)
             : await cluster.Observer.ObserveAsync(set, default, StopToken);
-        if (AdoptVolumes && shouldWait && !await OnPipelineThreadAsync(IsWhatIf))
+        bool canWrite = shouldWait && !await OnPipelineThreadAsync(IsWhatIf);
+        if (canWrite)
+        {
+            await IdentityRecorder.RecordAsync(cluster, set, StopToken);
+        }
+
+        if (AdoptVolumes && canWrite)
         {
             var reconnector = new AgentReconnector(
                 WithProgress(cluster, $"Creating {set.FullName}"),
