@@ -58,7 +58,7 @@ internal static class DroppedWrites
 
         string[] servers =
         [
-            .. stoppingPods.Where(pod => NeedsSnapshot(view, data, pod)).Select(static pod => pod.Name),
+            .. stoppingPods.Where(pod => NeedsSnapshot(view, data, step, pod)).Select(static pod => pod.Name),
         ];
         return servers.Length == 0 ? decision : OperationDecision.Execute(step with { SnapshotsFirst = servers });
     }
@@ -97,9 +97,15 @@ internal static class DroppedWrites
         return OperationDecision.Execute(step);
     }
 
-    private static bool NeedsSnapshot(OperationView view, DataComparison data, ObservedPod pod)
+    private static bool NeedsSnapshot(OperationView view, DataComparison data, OperationStep step, ObservedPod pod)
     {
         if (view.WasStartGuarded(pod) && view.NewPodsHaveStartGuard)
+        {
+            return false;
+        }
+
+        // With its first guard, the server applies its log completely, including the writes that it has dropped before.
+        if (!pod.HasStartGuard && view.Operation.HasStartGuard == true && step.Kind != OperationStepKind.RestartInPlace)
         {
             return false;
         }

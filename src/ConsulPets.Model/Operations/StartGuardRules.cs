@@ -10,14 +10,40 @@ internal static class StartGuardRules
     /// Returns whether an update writes a new template, and replaces all Pods with it anyway. An update that repairs an
     /// unready set gets no second change.
     /// </summary>
-    public static bool CanChangeWithoutExtraRestart(OperationView view)
+    public static bool CanChangeWithoutExtraRestart(OperationView view) =>
+        FindPlanOfNewTemplate(view) is { } plan && plan.NewPods.Count == view.Workload.Replicas;
+
+    /// <summary>
+    /// Returns whether an update should add the guard to servers whose version can drop writes, if their image can run
+    /// it. An only server gets a new Pod for that, because the snapshot before a restart without the guard would make
+    /// an earlier loss permanent.
+    /// </summary>
+    public static bool NeedsGuard(OperationView view)
     {
-        OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        return view.Workload.GitOpsController is null
-            && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
-            && !OperationContinuation.Continues(fullRollout, view.Observation)
-            && view.Pods.All(static pod => pod.Ready)
-            && OperationPreview.CreatePlan(fullRollout, view.Observation).NewPods.Count == view.Workload.Replicas;
+        bool isBitnami = ImageReference.Parse(view.Operation.Image ?? view.Workload.Image).IsBitnami;
+        if (isBitnami || view.Observation.DataComparison is not { } data || FindPlanOfNewTemplate(view) is not { } plan)
+        {
+            return false;
+        }
+
+        bool canHaveMeshData = data.HasMeshData || data.SkipReason is not null;
+        bool restartsOnlyServer = view.IsOnlyServer && canHaveMeshData && plan.RestartsInPlace.Count > 0;
+        return restartsOnlyServer || plan.NewPods.Count == view.Workload.Replicas;
+    }
+
+    /// <summary>
+    /// Returns whether a restart must wait, so that it can compare the data of a server that starts unprotected. A
+    /// restart without a leader is a repair, after which there can be nothing to wait for.
+    /// </summary>
+    public static bool MustWaitForComparison(OperationView view)
+    {
+        if (view.Observation.DataComparison is not { } data || view.Consul is not { HasLeader: true })
+        {
+            return false;
+        }
+
+        IEnumerable<string> unguardedServers = data.ComparedServers.Except(data.ServersWithGuardedStart);
+        return !view.NewPodsHaveStartGuard || unguardedServers.Any(view.Operation.Includes);
     }
 
     /// <summary>Refuses to replace the Pods for a guard that their image would never run.</summary>
@@ -108,6 +134,17 @@ internal static class StartGuardRules
             yield return "The new memory limit applies at once. Go's soft limit follows at the next start, "
                 + "and the check 'Memory' says if that start is due.";
         }
+    }
+
+    private static ConsulPetPlan? FindPlanOfNewTemplate(OperationView view)
+    {
+        OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
+        bool canChangeTemplate =
+            view.Workload.GitOpsController is null
+            && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
+            && !OperationContinuation.Continues(fullRollout, view.Observation)
+            && view.Pods.All(static pod => pod.Ready);
+        return canChangeTemplate ? OperationPreview.CreatePlan(fullRollout, view.Observation) : null;
     }
 
     private static string? DescribeGuard(OperationView view)

@@ -153,7 +153,9 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         };
         string[] podNames = [.. names.Select(name => NormalizeCase(name, pods))];
         rollout = WithServers(rollout, podNames);
-        if (AgentRules.MustWaitForServer(rollout.Observation.Set))
+        if (
+            AgentRules.MustWaitForServer(rollout.Observation.Set) || StartGuardRules.MustWaitForComparison(rollout.View)
+        )
         {
             rollout = rollout with { Operation = rollout.Operation with { NoWait = false } };
         }

@@ -9,6 +9,26 @@ public sealed class HelmGuardScenario
     public void Guard_survives_an_upgrade_and_keeps_the_data_of_the_chart(ClusterKind cluster) =>
         Parallel.ForEach(Helm.Programs, program => Guard(cluster, program, isSecured: program == Helm.Programs[0]));
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Update_that_replaces_all_Pods_adds_the_guard_unless_it_was_removed(ClusterKind cluster)
+    {
+        const string Update = $"Update-ConsulPetSet {HelmRelease.Set} @kube -ReplacePods";
+        const string Note = "get the start guard";
+        using var ns = new TestNamespace(cluster, "offered");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        Assert.Contains(Note, shell.Show($"{Update} -Label @{{ run = 'first' }} -WhatIf"), StringComparison.Ordinal);
+
+        shell.Ok($"{Update} -Label @{{ run = 'first' }}");
+
+        Assert.All(HelmRelease.Servers, server =>
+            Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport(server), StringComparison.Ordinal)
+        );
+        shell.Ok($"{Update} -StartGuard:$false");
+        string plan = shell.Show($"{Update} -Label @{{ run = 'second' }} -WhatIf");
+        Assert.DoesNotContain(Note, plan, StringComparison.Ordinal);
+    }
+
     private static void Guard(ClusterKind cluster, string program, bool isSecured)
     {
         using var ns = new TestNamespace(cluster, "chartguard");

@@ -31,6 +31,22 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Restart_of_one_server_cures_it_without_Wait(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "nowait");
+        using Shell shell = ns.OperatorShell();
+        string settings = ShortTimersWithoutLeaving.Replace("leave_on", $"{SlowStart.Setting}; leave_on");
+        shell.Bootstrap("consul", $"{settings} {BrokenStartGuardParameter}");
+        using var slow = new SlowStart(ns);
+        var data = new UserData(ns);
+
+        ShellResult result = shell.Ok($"Restart-ConsulPet {shell.LastFollower()} @kube -Verbose");
+
+        Assert.Equal(1, result.CountWrites("Rejoin"));
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Updates_restart_each_server_once_while_a_client_writes_intentions(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slow");
@@ -77,6 +93,31 @@ public sealed class SlowColdStartScenario
             ns.AssertNoGuard();
             data.AssertOnEveryServer();
         }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Update_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "firstguard");
+        using Shell shell = ns.Shell();
+        ns.BootstrapWithoutGuard(shell, $"-Replicas 1 {Slow}");
+
+        // The set then looks like one that never had the guard.
+        string current = ns.Api.Get("statefulsets", "consul").At("status.updateRevision").GetString()!;
+        Array.ForEach([.. ns.Api.Names("controllerrevisions").Except([current])], revision =>
+            ns.Api.Delete("controllerrevisions", revision)
+        );
+        using var slow = new SlowStart(ns);
+        var data = new UserData(ns);
+        ns.Api.KillPods("consul-0");
+        shell.WaitUntilStable();
+        Assert.Empty(ns.Api.GetConsul("consul-0", "config/service-intentions").EnumerateArray());
+        ns.Api.PutConsul("consul-0", "config", """{"Kind":"service-defaults","Name":"later"}""");
+
+        shell.Ok("Update-ConsulPetSet consul @kube -Image $other -SkipSnapshot");
+
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+        data.AssertOnEveryServer();
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]

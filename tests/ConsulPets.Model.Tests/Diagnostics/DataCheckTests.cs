@@ -133,6 +133,23 @@ public class DataCheckTests
         Assert.False(PetSetChecks.IsSuccess([denied]) || PetSetChecks.IsSuccess([silent]));
     }
 
+    [Theory]
+    [InlineData(ErrorId.PodUnreachable, CheckResult.Unknown, "not compared. Problem. Retry.")]
+    [InlineData(ErrorId.ServerLacksMemory, CheckResult.Skipped, "to spare memory")]
+    [InlineData(ErrorId.ConsulPermissionDenied, CheckResult.Skipped, "a permission is missing")]
+    internal void Plain_comparison_is_unknown_unless_it_was_left_out(ErrorId error, CheckResult result, string text)
+    {
+        var input = CheckInput.Healthy();
+        DataSurvey survey = Survey(3) with { Failure = new(error, "Problem.", "Retry.") };
+
+        ConsulPetSetCheck check = PetSetChecks
+            .Run(input.Observation, input.Surroundings with { Entries = survey })
+            .Single(static check => check.Name == DataCheck.Name);
+
+        Assert.Equal(result, check.Result);
+        Assert.Contains(text, check.Detail, StringComparison.Ordinal);
+    }
+
     internal static DataSurvey Survey(int servers, int snapshot = 0, params string[] lacking)
     {
         string[] names = [.. Enumerable.Range(0, servers).Select(static server => $"consul-{server}")];

@@ -124,6 +124,28 @@ public class DataPreconditionTests
     }
 
     [Fact]
+    public void Only_server_takes_no_snapshot_before_it_gets_its_first_guard()
+    {
+        OperationRequest request = Given.Request(OperationKind.Restart) with { HasStartGuard = true };
+        OperationStep step = Decide(Started(Equal, Given.Healthy(1), request), request).Step!;
+        Assert.Equal((OperationStepKind.DeletePod, 0), (step.Kind, step.SnapshotsFirst.Count));
+    }
+
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    public void Restart_waits_unless_a_guard_that_works_protects_the_server(bool hasGuard, bool hasWorked, bool waits)
+    {
+        PetSetObservation set = Given.Healthy().Workload(workload => workload with { HasStartGuard = hasGuard });
+        DataComparison data = Equal with { ServersWithGuardedStart = hasWorked ? Names : [] };
+        OperationRequest request = Restart with { NamedServers = ["consul-2"], NoWait = true };
+
+        Assert.Equal(waits, StartGuardRules.MustWaitForComparison(new(request, Observe(set, data))));
+        Assert.False(StartGuardRules.MustWaitForComparison(new(request, Observe(set.NoLeader(), data))));
+    }
+
+    [Fact]
     public void Servers_that_are_suspended_together_take_snapshots()
     {
         OperationRequest suspend = Given.Request(OperationKind.Suspend);

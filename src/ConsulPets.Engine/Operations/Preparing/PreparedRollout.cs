@@ -30,6 +30,12 @@ internal sealed record PreparedRollout
     /// <summary>The request. A command can narrow it to the servers and volumes that the user has confirmed.</summary>
     public OperationRequest Operation { get; init; }
 
+    /// <summary>
+    /// The same update without the start guard, which runs instead if the image cannot run the guard. Null if that
+    /// needs no check.
+    /// </summary>
+    public PreparedRollout? WithoutGuard { get; init; }
+
     public RolloutChecks Checks { get; }
 
     public RolloutFinding Findings { get; }

@@ -5,7 +5,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Turns the requests of one command into prepared rollouts. It writes nothing.</summary>
+/// <summary>Turns the requests of one command into prepared rollouts. It changes nothing.</summary>
 /// <param name="force">Whether the user specified -Force. <see cref="Waivers"/> says what it skips.</param>
 internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 {
@@ -33,22 +33,43 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         request = request with { Waivers = Waivers.Create(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
-        bool addsGuard =
-            change.HasGuard is null
-            && workload is { HasStartGuard: false, DeploymentTool: null }
-            && ExpectedObjects.IsFromParameters(workload);
+        bool lacksGuard = change.HasGuard is null && !workload.HasStartGuard;
+        bool isOwnSet = workload.DeploymentTool is null && ExpectedObjects.IsFromParameters(workload);
+        bool addsGuard = lacksGuard && isOwnSet;
         bool renewsGuard = workload.HasStartGuard && StartGuard.IsOutdated(rollout.Template!.Template);
-        if (!(addsGuard || renewsGuard) || !StartGuardRules.CanChangeWithoutExtraRestart(rollout.View))
+        if ((addsGuard || renewsGuard) && StartGuardRules.CanChangeWithoutExtraRestart(rollout.View))
+        {
+            TemplateChange guardedChange = addsGuard
+                ? change with
+                {
+                    HasGuard = true,
+                }
+                : change with
+                {
+                    RenewsGuard = true,
+                };
+            return await TryPlanAsync(guardedChange) ?? rollout;
+        }
+
+        // Helm keeps fields that it has not written. Other tools can remove them.
+        bool canKeepGuard = isOwnSet || workload.Release is not null;
+        bool needsGuard = lacksGuard && canKeepGuard && StartGuardRules.NeedsGuard(rollout.View);
+        if (!needsGuard || await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken))
         {
             return rollout;
         }
 
+        // Servers that run scripts get no guard.
+        return await TryPlanAsync(change with { HasGuard = true }) is { Operation.HasStartGuard: true } guardedRollout
+            ? guardedRollout with
+            {
+                WithoutGuard = rollout,
+            }
+            : rollout;
+
         // A policy can reject the guard, and the user has not asked for it.
-        TemplateChange guardedChange = addsGuard ? change with { HasGuard = true } : change with { RenewsGuard = true };
-        PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
-            PlanAsync(guardedChange, rollout.Comparer)
-        );
-        return guardedRollout ?? rollout;
+        Task<PreparedRollout?> TryPlanAsync(TemplateChange guardedChange) =>
+            cluster.TryAsync("cannot add the start guard", () => PlanAsync(guardedChange, rollout.Comparer));
 
         async Task<PreparedRollout> PlanAsync(TemplateChange plannedChange, DataComparer? comparer)
         {
@@ -102,6 +123,17 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     public async Task<PreparedRollout> RefreshAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
         ObservedWorkload workload = rollout.Workload;
+        if (
+            rollout.WithoutGuard is { } fallback
+            && !await new GuardChecker(cluster).CanRunAsync(rollout, cancellationToken)
+        )
+        {
+            cluster.OnInformation?.Invoke(
+                $"The update of {workload.FullName} continues without the start guard, "
+                    + $"because the check of {rollout.Template!.Image} has not shown that it can run the guard."
+            );
+            rollout = fallback;
+        }
 
         // A script confirms at once. A person takes longer, and then anything can have changed.
         bool isFresh = Freshness.IsFresh(rollout.PreparedAt, cluster.Clock);

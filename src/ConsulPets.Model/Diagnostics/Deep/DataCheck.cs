@@ -5,6 +5,8 @@ internal static class DataCheck
 {
     public const string Name = "Data";
 
+    private const string NotCompared = "The intentions and config entries were not compared";
+
     private const string SnapshotWarning =
         "Save no snapshot before that, because a snapshot makes the difference permanent.";
 
@@ -57,7 +59,7 @@ internal static class DataCheck
             };
     }
 
-    // The user has not asked for this comparison, so only a difference fails a gate.
+    // The user has not asked for this comparison, so a gate passes if it was left out on purpose.
     private static CheckVerdict CheckEntries(CheckSubject subject, DataSurvey survey)
     {
         if (survey.Comparison.IncompleteServers.Count > 0)
@@ -67,9 +69,16 @@ internal static class DataCheck
 
         if (survey.Failure is { } failure)
         {
-            return CheckVerdict.Skipped(
-                $"Cannot compare the intentions and config entries. {Phrases.EndWithPeriod(failure.Message)}"
-            );
+            string reason = Phrases.EndWithPeriod(failure.Message);
+            return failure.ErrorId switch
+            {
+                ErrorId.ServerLacksMemory => CheckVerdict.Skipped($"{NotCompared}, to spare memory. {reason}"),
+                ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered or ErrorId.KubernetesForbidden =>
+                    CheckVerdict.Skipped($"{NotCompared}, because a permission is missing. {reason}"),
+                _ => CheckVerdict.Unknown(
+                    $"{NotCompared}. {reason} {Phrases.EndWithPeriod(failure.RecommendedAction)}"
+                ),
+            };
         }
 
         IReadOnlyCollection<string> comparedServers = survey.Comparison.ComparedServers;
