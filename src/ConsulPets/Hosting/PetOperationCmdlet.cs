@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Agents;
 using ConsulPets.Completion;
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
@@ -152,7 +153,9 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         };
         string[] podNames = [.. names.Select(name => NormalizeCase(name, pods))];
         rollout = WithServers(rollout, podNames);
-        if (AgentRules.MustWaitForServer(rollout.Observation.Set))
+        if (
+            AgentRules.MustWaitForServer(rollout.Observation.Set) || StartGuardRules.MustWaitForComparison(rollout.View)
+        )
         {
             rollout = rollout with { Operation = rollout.Operation with { NoWait = false } };
         }
@@ -167,6 +170,12 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         if (servers.Count == 0)
         {
             return;
+        }
+
+        // Afterward, the servers can still lack a leader.
+        if (rollout.Operation.NoWait)
+        {
+            await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
         }
 
         rollout = WithServers(rollout, servers);

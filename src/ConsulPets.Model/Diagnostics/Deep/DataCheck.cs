@@ -5,15 +5,14 @@ internal static class DataCheck
 {
     public const string Name = "Data";
 
+    private const string NotCompared = "The intentions and config entries were not compared";
+
     private const string SnapshotWarning =
         "Save no snapshot before that, because a snapshot makes the difference permanent.";
 
     /// <summary>Returns what the check judges. Null if it does not run.</summary>
     public static object? FindSubject(PetSetSurroundings surroundings) =>
-        surroundings.Evidence.Loss
-        ?? surroundings.Evidence.PossibleLoss
-        ?? (object?)surroundings.Deep
-        ?? surroundings.Entries;
+        surroundings.Evidence.Loss ?? (object?)surroundings.Deep ?? surroundings.Entries;
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -22,16 +21,10 @@ internal static class DataCheck
             return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
         }
 
-        CheckVerdict? comparison = subject.Surroundings switch
-        {
-            { Deep: { } deep } => Run(subject, deep.Data),
-            { Entries: { } entries } => CheckEntries(subject, entries),
-            _ => null,
-        };
-        bool hasFinding = comparison is { Result: not (CheckResult.Passed or CheckResult.Skipped) };
-        return subject.Surroundings.Evidence.PossibleLoss is { } possibleLoss && !hasFinding
-            ? CheckVerdict.Skipped(possibleLoss.DescribeAsPossible(subject.Workload))
-            : comparison!;
+        CheckVerdict comparison = subject.Surroundings.Deep is { } deep
+            ? Run(subject, deep.Data)
+            : CheckEntries(subject, subject.Surroundings.Entries!);
+        return comparison.Result == CheckResult.Passed ? AddIdentity(subject, comparison) : comparison;
     }
 
     public static CheckVerdict Run(CheckSubject subject, DataSurvey survey)
@@ -49,7 +42,24 @@ internal static class DataCheck
         return CheckCompleteness(subject, survey) ?? ReportSameData(subject, survey);
     }
 
-    // The user has not asked for this comparison, so only a difference fails a gate.
+    // Servers that agree with each other can all have started empty.
+    private static CheckVerdict AddIdentity(CheckSubject subject, CheckVerdict comparison)
+    {
+        string? identity = subject.Surroundings.Evidence.Identity;
+        if (DataLossAdvice.DescribeMissingComparison(identity, subject.Workload) is { } reason)
+        {
+            return CheckVerdict.Skipped($"{comparison.Detail} {reason}");
+        }
+
+        return identity is null
+            ? comparison
+            : comparison with
+            {
+                Detail = $"{comparison.Detail} The data has the recorded identity.",
+            };
+    }
+
+    // The user has not asked for this comparison, so a gate passes if it was left out on purpose.
     private static CheckVerdict CheckEntries(CheckSubject subject, DataSurvey survey)
     {
         if (survey.Comparison.IncompleteServers.Count > 0)
@@ -59,9 +69,16 @@ internal static class DataCheck
 
         if (survey.Failure is { } failure)
         {
-            return CheckVerdict.Skipped(
-                $"Cannot compare the intentions and config entries. {Phrases.EndWithPeriod(failure.Message)}"
-            );
+            string reason = Phrases.EndWithPeriod(failure.Message);
+            return failure.ErrorId switch
+            {
+                ErrorId.ServerLacksMemory => CheckVerdict.Skipped($"{NotCompared}, to spare memory. {reason}"),
+                ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered or ErrorId.KubernetesForbidden =>
+                    CheckVerdict.Skipped($"{NotCompared}, because a permission is missing. {reason}"),
+                _ => CheckVerdict.Unknown(
+                    $"{NotCompared}. {reason} {Phrases.EndWithPeriod(failure.RecommendedAction)}"
+                ),
+            };
         }
 
         IReadOnlyCollection<string> comparedServers = survey.Comparison.ComparedServers;
