@@ -252,7 +252,8 @@ internal sealed class ReleaseRunner(
                 bool isWritten = await WaitForTemplateAsync(templateHash, process, cancellationToken);
                 if (isWritten || (await process.Completion).ExitCode == 0)
                 {
-                    await RollOutAsync(new TemplateChange(), cancellationToken);
+                    var change = new TemplateChange { HasGuard = servers.AddsGuard ? true : null };
+                    await RollOutAsync(change, cancellationToken);
                 }
             },
             cancellationToken
@@ -303,6 +304,24 @@ internal sealed class ReleaseRunner(
             return;
         }
 
+        PreparedRollout rollout = await PrepareRolloutAsync(change with { HasGuard = null }, cancellationToken);
+        if (change.HasGuard is true)
+        {
+            // A policy can reject the guard, and the user has not asked for it.
+            PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
+                PrepareRolloutAsync(change, cancellationToken)
+            );
+            if (guardedRollout is { Operation.HasStartGuard: true })
+            {
+                rollout = guardedRollout with { WithoutGuard = rollout };
+            }
+        }
+
+        await RunAsync(rollout, cancellationToken);
+    }
+
+    private async Task<PreparedRollout> PrepareRolloutAsync(TemplateChange change, CancellationToken cancellationToken)
+    {
         OperationRequest request = servers.Request with { RunId = Guid.NewGuid().ToString("n"), EmptyAt = emptyAt };
         PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
             workload,
@@ -314,7 +333,7 @@ internal sealed class ReleaseRunner(
             throw plan.History.CreateChangedError();
         }
 
-        await RunAsync(await preparer.PrepareAsync(workload, request, template, cancellationToken), cancellationToken);
+        return await preparer.PrepareAsync(workload, request, template, cancellationToken);
     }
 
     private async Task RunAsync(PreparedRollout rollout, CancellationToken cancellationToken)

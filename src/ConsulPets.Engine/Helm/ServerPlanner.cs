@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Storage;
 using ConsulPets.Helm;
@@ -80,13 +81,16 @@ internal sealed class ServerPlanner(
         string[] createdObjects = await FindCreatedObjectsAsync(result, cancellationToken);
         var rehearser = new RolloutPreparer(files.Preview(cluster), Force) { Saver = Saver };
         var rehearsal = new Rehearsal(files.MountCopies(result.Template()), createdObjects);
-        PreparedRollout rollout = await rehearser.PrepareAsync(
-            workload,
-            request,
-            TemplatePreparer.PrepareRehearsal(live, result, rehearsal),
-            cancellationToken
-        );
+        PreparedRollout rollout = await RehearseAsync(result);
         CheckSplit(rollout, files);
+        bool addsGuard = await ShouldAddGuardAsync(rollout.View, files, cancellationToken);
+        if (addsGuard)
+        {
+            JsonObject guardedResult = JsonObject.Create(result)!;
+            StartGuard.Enforce(guardedResult["spec"]!["template"]!.AsObject());
+            rollout = await RehearseAsync(JsonSerializer.SerializeToElement(guardedResult));
+        }
+
         bool lacksObjects = new TemplateReferences(result).RequiredEntries.Any(entry =>
             createdObjects.Contains(entry.Name)
         );
@@ -95,7 +99,16 @@ internal sealed class ServerPlanner(
             Rehearsal = rollout,
             Rehearser = rehearser,
             RollsOutFirst = !servers.ChangesTemplate && !files.AreChanged && !lacksObjects,
+            AddsGuard = addsGuard,
         };
+
+        Task<PreparedRollout> RehearseAsync(JsonElement next) =>
+            rehearser.PrepareAsync(
+                workload,
+                request,
+                TemplatePreparer.PrepareRehearsal(live, next, rehearsal),
+                cancellationToken
+            );
     }
 
     /// <summary>Returns when the servers were seen without any data. Null if they can have some.</summary>
@@ -108,6 +121,23 @@ internal sealed class ServerPlanner(
         var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(servers, options, cancellationToken);
         return DataEvidence.IsEmpty(set, set.Workload.Operation?.EmptyAt) ? set.ObservedAt : null;
+    }
+
+    // Only an upgrade that replaces all Pods anyway adds the start guard.
+    private async Task<bool> ShouldAddGuardAsync(
+        OperationView view,
+        ServerFiles files,
+        CancellationToken cancellationToken
+    )
+    {
+        if (target.RollbackTo is not null || workload.HasStartGuard || StartGuardRules.RunsScripts(files.Settings))
+        {
+            return false;
+        }
+
+        return StartGuardRules.NeedsGuard(view)
+            && StartGuardRules.CanChangeWithoutExtraRestart(view)
+            && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 
     // Values that stay the same must not take back what a command for pet sets has changed.

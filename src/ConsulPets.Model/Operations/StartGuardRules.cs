@@ -106,6 +106,9 @@ internal static class StartGuardRules
         || operation.RequestsFewerThan(workload.Replicas)
         || workload.ClaimTemplates.Count == 0;
 
+    public static bool RunsScripts(ServerSetup setup) =>
+        setup.Values.Any(static setting => ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}"));
+
     public static IEnumerable<string> GetNotes(OperationView view, RolloutChange change)
     {
         if (DescribeGuard(view) is { } guardNote)
@@ -114,12 +117,7 @@ internal static class StartGuardRules
         }
 
         bool keepsGuard = view.Workload.HasStartGuard && view.NewPodsHaveStartGuard;
-        if (
-            !keepsGuard
-            && change.NextTemplate.Values.Any(static setting =>
-                ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}")
-            )
-        )
+        if (!keepsGuard && RunsScripts(change.NextTemplate))
         {
             yield return ServerStart.ScriptsNote;
         }

@@ -29,6 +29,28 @@ public sealed class HelmGuardScenario
         Assert.DoesNotContain(Note, plan, StringComparison.Ordinal);
     }
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Helm_upgrade_that_replaces_all_Pods_adds_the_guard_and_its_rollback_keeps_it(ClusterKind cluster)
+    {
+        const string Update = $"{TestRelease.Update} -Set @{{ 'server.affinity' = $false }}";
+        using var release = new TestRelease(cluster, "upgradeguard");
+        release.Install("server.replicas=1");
+        Assert.Contains("get the start guard", release.Shell.Show($"{Update} -WhatIf"), StringComparison.Ordinal);
+
+        release.Shell.Ok(Update);
+        AssertGuarded();
+
+        release.Shell.Ok("Undo-ConsulRelease");
+        AssertGuarded();
+
+        void AssertGuarded()
+        {
+            release.AssertComplete(release.Namespace.Cluster.ConsulImage);
+            string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
+            Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
+        }
+    }
+
     private static void Guard(ClusterKind cluster, string program, bool isSecured)
     {
         using var ns = new TestNamespace(cluster, "chartguard");
