@@ -16,9 +16,6 @@ internal sealed record ConsulAddress
     public static bool HasTokenInEnvironment =>
         ConsulEnvironment.GetToken() is not null || ConsulEnvironment.IsSet("CONSUL_HTTP_TOKEN_FILE");
 
-    public static bool HasEmptyToken =>
-        ConsulEnvironment.GetToken() is "" && ConsulEnvironment.GetString("CONSUL_HTTP_TOKEN_FILE") is null;
-
     public static string? FromEnvironment() => ConsulEnvironment.GetString("CONSUL_HTTP_ADDR");
 
     /// <summary>
@@ -46,6 +43,19 @@ internal sealed record ConsulAddress
         }
 
         return ConsulEnvironment.GetToken() ?? (HasTokenInEnvironment ? string.Empty : null);
+    }
+
+    /// <summary>Returns the user's token. Null also if its file cannot be read.</summary>
+    public static string? FindReadableToken()
+    {
+        try
+        {
+            return TokenFromEnvironment();
+        }
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.TokenFileUnreadable)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -173,17 +173,8 @@ internal sealed class ExportedVariables : IDisposable
         }
     }
 
-    private static bool IsTokenOfUser(string token)
-    {
-        try
-        {
-            return ConsulAddress.IsEnvironmentFor(null) && token == ConsulAddress.TokenFromEnvironment();
-        }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.TokenFileUnreadable)
-        {
-            return false;
-        }
-    }
+    private static bool IsTokenOfUser(string token) =>
+        ConsulAddress.IsEnvironmentFor(null) && token == ConsulAddress.FindReadableToken();
 
     private static string? Read(string name) => Environment.GetEnvironmentVariable(name);
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Operations;
+using ConsulPets.Engine.Security;
 using ConsulPets.Engine.Storage;
 
 namespace ConsulPets.Engine.Creation;
@@ -26,6 +27,11 @@ internal sealed partial class PetSetRemover
                 target.Resource == KubernetesResource.ServiceAccounts
             );
             await BackupStopper.PauseAsync(api, namespaceName, backups, deletesAccount, cancellationToken);
+        }
+
+        if (plan.Observation is { } set)
+        {
+            await new RevokedTokenStore(cluster, set.Workload).HandOverAsync(set.Neighbors, cancellationToken);
         }
 
         if (plan is { PurgesVolumes: false, Workload: { } workload })

@@ -87,6 +87,9 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
             );
         }
 
+        // A primary datacenter that only federates with others has its own management token.
+        string? primary = NewServerConfiguration.FindOtherPrimary(set);
+        bool sharesTokens = primary is not null || NewServerConfiguration.HasJoinAddresses(set.ServerConfigJson);
         (bool IsMissing, string Secret, string Argument)[] requirements =
         [
             (
@@ -95,7 +98,11 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
                 "-GossipKeySecret NAME-server-secrets"
             ),
             (set.Security.Tls && CA is null && !hasCA, SecretNames.CA(set.Name), "-CASecret NAME-ca"),
-            (set.Security.Acl && Token is null, SecretNames.Token(set.Name), "-PrimaryTokenSecret NAME-token"),
+            (
+                set.Security.Acl && sharesTokens && Token is null,
+                SecretNames.Token(set.Name),
+                "-PrimaryTokenSecret NAME-token"
+            ),
         ];
         string[] missingArguments =
         [
@@ -103,7 +110,6 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
                 .Where(requirement => requirement.IsMissing && !existingSecrets.Contains(requirement.Secret))
                 .Select(static requirement => requirement.Argument),
         ];
-        string? primary = NewServerConfiguration.FindOtherPrimary(set);
         if ((primary ?? joinedSet) is not null && missingArguments.Length > 0)
         {
             string others = primary is null ? $"'{joinedSet}'" : $"the primary datacenter '{primary}'";
@@ -117,7 +123,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
             );
         }
 
-        if (primary is null && Token is not null && !NewServerConfiguration.HasJoinAddresses(set.ServerConfigJson))
+        if (Token is not null && !sharesTokens)
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,

@@ -157,7 +157,8 @@ internal sealed class PetSetSession : IDisposable
             throw new ConsulPetsException(
                 ErrorId.LocalPortUnprotected,
                 $"Every user of this computer could read and change the data of '{request.Workload.FullName}' "
-                    + "through a local port. Consul requires no token, and this system does not show who connects.",
+                    + "through a local port. This system does not show who connects, "
+                    + "and Consul has not confirmed that it requires a token.",
                 "If you trust all users of this computer, add -AllowOtherUsers.",
                 request.Workload.FullName
             );

@@ -13,7 +13,7 @@ internal sealed class PortConnection
 {
     private const string OtherUserProblem =
         "This request can come from another user of this computer, and Consul has not confirmed that it requires a "
-        + "token. To serve all users, open the port with -AllowOtherUsers.";
+        + "token. To serve all users, close the session, and open it again with -AllowOtherUsers.";
 
     private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(5);
 

@@ -41,7 +41,7 @@ internal sealed class SessionRoute(
 
         if (!ConsulAddress.IsEnvironmentFor(null))
         {
-            return WithheldToken.ForAddress;
+            return defaultToken is "" ? null : WithheldToken.ForAddress;
         }
 
         return IsUntrustedNamespace(workload.Namespace) ? WithheldToken.ForNamespace(workload.Namespace) : null;

@@ -82,10 +82,11 @@ public abstract class OperationCmdlet : ChangeCmdlet
             return;
         }
 
-        // Afterward, no server can report the identity of the data.
+        // Afterward, no server can report the identity of the data, and other sets no longer find this one.
         if (operation.Kind == OperationKind.Suspend)
         {
             await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
+            await new RevokedTokenStore(cluster, workload).HandOverAsync(observation.Set.Neighbors, StopToken);
         }
 
         var progress = new OperationProgress(this, $"{terms.Active} {target}", rollout.Plan);

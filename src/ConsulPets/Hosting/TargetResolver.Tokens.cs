@@ -31,7 +31,8 @@ internal sealed partial class TargetResolver
     public string? FindToken(string? address = null)
     {
         // An empty token belongs to no address, and must not turn into the management token of a pet set.
-        bool isForTarget = ConsulAddress.IsEnvironmentFor(address) || (address is null && ConsulAddress.HasEmptyToken);
+        bool isForTarget =
+            ConsulAddress.IsEnvironmentFor(address) || (address is null && ConsulAddress.FindReadableToken() is "");
         bool usesEnvironment = !IgnoresTokenInEnvironment && !SearchesAllNamespaces && isForTarget;
         return FindSpecifiedToken() ?? (usesEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
     }

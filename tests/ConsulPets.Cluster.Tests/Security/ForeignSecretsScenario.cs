@@ -91,7 +91,9 @@ public sealed class ForeignSecretsScenario
             Remove-Item Env:CONSUL_HTTP_TOKEN
             $env:CONSUL_HTTP_TOKEN_FILE = New-Item empty-token
             "empty file: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
-            Remove-Item Env:CONSUL_HTTP_TOKEN_FILE
+            $env:CONSUL_HTTP_ADDR = '127.0.0.1:1'
+            "empty file, address: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            Remove-Item Env:CONSUL_HTTP_TOKEN_FILE, Env:CONSUL_HTTP_ADDR
             "not set: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
 
             $env:CONSUL_HTTP_TOKEN = $limited
@@ -125,6 +127,7 @@ public sealed class ForeignSecretsScenario
             "empty, open: ok",
             "empty, address: TokenRequired.*",
             "empty file: TokenRequired.*",
+            "empty file, address: TokenRequired.*",
             "not set: ok",
             "own: ok, limited: True",
             "after a session: ok, limited: True",

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text;
 using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
@@ -118,6 +119,11 @@ public sealed class RevokedTokenScenario
         shell.Ok($"{restore} @kube");
 
         Assert.Equal([403, 200], GetStatuses(ns, "consul-0", removed, kept));
+
+        shell.Ok("Suspend-ConsulPetSet consul @kube");
+
+        string record = ns.Api.Get("secrets", "green-revoked-tokens").At("data").GetRawText();
+        Assert.Contains(Convert.ToBase64String(Encoding.UTF8.GetBytes(removedId)), record, StringComparison.Ordinal);
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -114,6 +114,17 @@ public sealed class DefaultSecurityTests : FakeShellTest
     }
 
     [Fact]
+    public void Primary_datacenter_returns_beside_a_secondary_with_its_own_token()
+    {
+        const string Secrets = "-GossipKeySecret west-server-secrets -CASecret west-ca";
+        Shell.Ok("New-ConsulPetSet west -Datacenter west @kube");
+
+        Shell.Ok($"New-ConsulPetSet east -Secure {Secrets} -ServerConfig @{{ retry_join_wan = @('west') }} @kube");
+
+        Assert.StartsWith("gossip tls acl", ReadProtections("east"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Switch_adds_no_other_protection_to_an_existing_set()
     {
         Shell.Ok("New-ConsulPetSet other -Insecure -Tls @kube");

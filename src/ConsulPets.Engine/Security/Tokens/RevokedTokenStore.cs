@@ -22,11 +22,8 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
         PetSetObservation observation = await new NeighborFinder(cluster).AddNeighborsAsync(set, cancellationToken);
         foreach (ObservedNeighbor neighbor in observation.Neighbors)
         {
-            var store = new RevokedTokenStore(cluster, neighbor.Workload);
-            RevokedTokens? record = await cluster.TryAsync(
-                $"cannot read {store.Name}",
-                () => store.ReadAsync(cancellationToken),
-                ErrorId.KubernetesForbidden
+            RevokedTokens? record = await new RevokedTokenStore(cluster, neighbor.Workload).FindAsync(
+                cancellationToken
             );
             foreach ((string hash, string accessor) in (record ?? RevokedTokens.None).AccessorsByHash)
             {
@@ -38,6 +35,25 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
         {
             AccessorsByHash = entries,
         };
+    }
+
+    /// <summary>Adds the record to those of the sets that keep the data while this set stops.</summary>
+    public async Task HandOverAsync(IReadOnlyList<ObservedNeighbor> neighbors, CancellationToken cancellationToken)
+    {
+        RevokedTokens? record = neighbors.Count == 0 ? null : await FindAsync(cancellationToken);
+        if (record is not { IsEmpty: false })
+        {
+            return;
+        }
+
+        foreach (ObservedNeighbor neighbor in neighbors)
+        {
+            var entries = record.AccessorsByHash.ToDictionary(
+                static entry => entry.Key,
+                static string? (entry) => entry.Value
+            );
+            await new RevokedTokenStore(cluster, neighbor.Workload).AddAsync(entries, cancellationToken);
+        }
     }
 
     /// <summary>Records a token, and then deletes it. A token that expires needs no record.</summary>
@@ -91,6 +107,10 @@ internal sealed class RevokedTokenStore(ClusterConnection cluster, ObservedWorkl
         async Task<bool> HasRevokedSecretAsync(AclToken token) =>
             token.IsManagement && revoked.Contains(await agent.ReadSecretAsync(token.AccessorID, cancellationToken));
     }
+
+    // Null if the account cannot read the Secret.
+    private Task<RevokedTokens?> FindAsync(CancellationToken cancellationToken) =>
+        cluster.TryAsync($"cannot read {Name}", () => ReadAsync(cancellationToken), ErrorId.KubernetesForbidden);
 
     private async Task<RevokedTokens> ReadAsync(CancellationToken cancellationToken)
     {
