@@ -16,12 +16,12 @@ internal static class HelperPod
         .. PodSetting.All.Where(static setting => setting.Owner == "spec").Select(static setting => setting.Field),
     ];
 
-    /// <param name="owner">Kubernetes deletes the Pod together with this object.</param>
+    /// <param name="owner">Kubernetes deletes the Pod together with this object. Null if there is none yet.</param>
     /// <param name="serverPod">The Pod of a server, or the template.</param>
     public static JsonObject Build(
         string name,
         string namespaceName,
-        JsonObject owner,
+        JsonObject? owner,
         JsonElement serverPod,
         JsonObject spec
     ) =>
@@ -40,7 +40,7 @@ internal static class HelperPod
                     new() { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
                 ),
                 ["annotations"] = Sidecars.CreateAnnotations(serverPod),
-                ["ownerReferences"] = new JsonArray(owner),
+                ["ownerReferences"] = owner is null ? [] : new JsonArray(owner),
             },
             ["spec"] = spec,
         };
@@ -94,7 +94,7 @@ internal static class HelperPod
     public static JsonObject BuildForCommand(
         string name,
         string namespaceName,
-        JsonObject owner,
+        JsonObject? owner,
         JsonElement serverPod,
         JsonElement consulContainer,
         IEnumerable<string> command,

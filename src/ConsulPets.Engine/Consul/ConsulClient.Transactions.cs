@@ -97,6 +97,32 @@ internal sealed partial class ConsulClient
             : ParseJson(EnsureSuccess(response, "key:write")).ValueKind == JsonValueKind.True;
     }
 
+    /// <summary>Returns the keys with a prefix that a URL cannot contain.</summary>
+    public Task<KeyEntry[]> ReadTreeAsync(string prefix, KeyScope? scope, CancellationToken cancellationToken) =>
+        TransactOnTreeAsync(prefix, deletes: false, scope, cancellationToken);
+
+    /// <summary>Deletes the keys with a prefix, and returns them.</summary>
+    public Task<KeyEntry[]> DeleteTreeAsync(string prefix, KeyScope? scope, CancellationToken cancellationToken) =>
+        TransactOnTreeAsync(prefix, deletes: true, scope, cancellationToken);
+
+    private async Task<KeyEntry[]> TransactOnTreeAsync(
+        string prefix,
+        bool deletes,
+        KeyScope? scope,
+        CancellationToken cancellationToken
+    )
+    {
+        var tree = new KeyEntry(prefix, []);
+        ConsulResponse response = await TransactAsync(
+            static key => key.IsDeletion ? "delete-tree" : "get-tree",
+            deletes ? [tree, tree with { IsDeletion = true }] : [tree],
+            scope,
+            cancellationToken
+        );
+        FindFailedOperations(response, expectedReason: null, deletes ? "key:write" : "key:read");
+        return [.. ParseJson(response).Items("Results").Select(static result => ParseKey(result.GetProperty("KV")))];
+    }
+
     // Consul 1.21.5 reports status 500. A URL with unprintable characters gets no text.
     private static bool RejectsName(ConsulResponse response) =>
         response is { Status: 400, Body: [] }
@@ -190,7 +216,7 @@ internal sealed partial class ConsulClient
 
     // Returns the positions of the operations that failed for the expected reason. Status 409 also reports missing
     // permissions.
-    private HashSet<int> FindFailedOperations(ConsulResponse response, string expectedReason, string permission)
+    private HashSet<int> FindFailedOperations(ConsulResponse response, string? expectedReason, string permission)
     {
         if (response.Status != 409)
         {
@@ -202,10 +228,10 @@ internal sealed partial class ConsulClient
         IEnumerable<string> reasons = errors
             .Select(static error => error.Text("What"))
             .DefaultIfEmpty("the transaction failed");
-        if (
-            reasons.FirstOrDefault(reason => !reason.EndsWith(expectedReason, StringComparison.Ordinal)) is
-            { } unexpectedReason
-        )
+        string? unexpectedReason = reasons.FirstOrDefault(reason =>
+            expectedReason is null || !reason.EndsWith(expectedReason, StringComparison.Ordinal)
+        );
+        if (unexpectedReason is not null)
         {
             int status = unexpectedReason.StartsWith("Permission denied", StringComparison.Ordinal)
                 ? 403

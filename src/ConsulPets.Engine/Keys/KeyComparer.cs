@@ -3,8 +3,9 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Keys;
 
-/// <summary>Compares the keys of a folder or a file with those in Consul. It keeps no value from Consul.</summary>
-internal sealed class KeyComparer(DataSource target, KeySource source)
+/// <summary>Compares the keys of a folder or a file with those in Consul.</summary>
+/// <param name="keepsLines">Whether to keep the lines that differ. Otherwise, no value from Consul is kept.</param>
+internal sealed class KeyComparer(DataSource target, KeySource source, bool keepsLines)
 {
     private readonly KeyReader reader = new(target);
     private readonly HashSet<string> unseenNames = [.. source.Keys.Keys];
@@ -109,16 +110,18 @@ internal sealed class KeyComparer(DataSource target, KeySource source)
         unseenNames.Remove(key.Name);
         if (KeyImportRules.Compare(source, key, target.Location) is { } difference)
         {
-            differences.Add(difference);
+            differences.Add(AddLines(difference, key));
         }
     }
 
+    private KeyDifference AddLines(KeyDifference difference, KeyEntry? currentKey) =>
+        keepsLines ? difference with { Lines = KeyLines.Compare(difference.Edit, currentKey) } : difference;
+
     private KeyDifference[] GetDifferences()
     {
-        IEnumerable<KeyDifference> addedKeys = unseenNames.Select(name => new KeyDifference(
-            ConsulKeyChange.Added,
-            source.Keys[name]
-        ));
+        IEnumerable<KeyDifference> addedKeys = unseenNames.Select(name =>
+            AddLines(new KeyDifference(ConsulKeyChange.Added, source.Keys[name]), null)
+        );
         return [.. differences.Concat(addedKeys).OrderBy(static key => key.Edit.Name, StringComparer.Ordinal)];
     }
 }

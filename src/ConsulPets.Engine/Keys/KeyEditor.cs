@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Keys;
 using ConsulPets.Snapshots;
@@ -11,6 +12,8 @@ internal sealed class KeyEditor
 
     private readonly List<KeyEntry> writes = [];
     private readonly HashSet<string> ownKeyNames = [];
+    private readonly Dictionary<string, string> prefixByRejectedName = [];
+    private readonly RejectedKeys rejectedKeys;
     private readonly DataSource source;
     private readonly KeyEditKind kind;
     private readonly LiveKeyTarget target;
@@ -25,6 +28,7 @@ internal sealed class KeyEditor
         this.kind = kind;
         this.onVerbose = onVerbose;
         target = new LiveKeyTarget(source);
+        rejectedKeys = new RejectedKeys(source);
         writer = new KeyWriter(target, SetResult)
         {
             IsAllOrNothing = kind == KeyEditKind.Import,
@@ -38,6 +42,9 @@ internal sealed class KeyEditor
 
     public KeyEditReport Report { get; }
 
+    /// <summary>Whether an import can put the replaced keys back only with -Force.</summary>
+    public bool UndoNeedsForce { get; private set; }
+
     /// <summary>Counts a key that the caller has already found to be equal.</summary>
     public void AddEqualKey(string name) => SetState(KeyState.Same, new KeyEntry(name, []));
 
@@ -46,6 +53,7 @@ internal sealed class KeyEditor
     public async Task PlanAsync(KeyEdit[] edits, DataLocation location, bool force, CancellationToken cancellationToken)
     {
         long maxValueBytes = await ReadMaxValueBytesAsync(edits, cancellationToken);
+        HashSet<string> selectedNames = [.. edits.Select(static edit => edit.Name)];
         foreach (KeyEdit[] batch in edits.Chunk(KeyEntry.MaxTransactionOperations))
         {
             KeyEntry[] names = [.. batch.Select(static edit => new KeyEntry(edit.Name, []))];
@@ -53,6 +61,20 @@ internal sealed class KeyEditor
             foreach (KeyEdit edit in batch)
             {
                 KeyEntry? liveKey = liveKeys.GetValueOrDefault(edit.Name);
+                RejectedKey? rejectedKey = null;
+                if (kind == KeyEditKind.Delete && liveKey is { IsRejected: true })
+                {
+                    rejectedKey = await rejectedKeys.FindAsync(edit.Name, selectedNames, cancellationToken);
+                    if (rejectedKey.Obstacle is { } obstacle)
+                    {
+                        Report.Explain(edit.Name, obstacle);
+                    }
+                    else
+                    {
+                        liveKey = rejectedKey.Entry;
+                    }
+                }
+
                 bool isOwnSet =
                     edit.LastRead is var (origin, _)
                     && (origin.IsSameAs(location) || origin.IsSameAs(source.Location))
@@ -65,10 +87,16 @@ internal sealed class KeyEditor
 
                 KeyEntry key = edit.ToEntry(liveKey);
                 SetState(state, key);
-                if (KeyEditReport.IsPending(state))
+                if (state == KeyState.Unwanted && rejectedKey is { Prefix: { } prefix })
+                {
+                    prefixByRejectedName[key.Name] = prefix;
+                }
+                else if (KeyEditReport.IsPending(state))
                 {
                     writes.Add(key);
                 }
+
+                UndoNeedsForce |= KeyImportRules.NeedsForceToUndo(state, liveKey);
 
                 if (isOwnSet)
                 {
@@ -79,22 +107,59 @@ internal sealed class KeyEditor
     }
 
     /// <param name="cancellationToken">Stops after the current transaction, so that its result is known.</param>
-    public Task WriteAsync(CancellationToken cancellationToken) =>
-        new SnapshotKeys(source.Name, writes).ForEachBatchAsync(
+    public async Task WriteAsync(CancellationToken cancellationToken)
+    {
+        await new SnapshotKeys(source.Name, writes).ForEachBatchAsync(
             batch => WriteBatchAsync(batch, cancellationToken),
             cancellationToken
         );
+        await DeleteRejectedKeysAsync(cancellationToken);
+    }
+
+    /// <summary>Streams the keys that the plan overwrites or deletes. The plan does not keep their values.</summary>
+    public async IAsyncEnumerable<KeyEntry> ReadReplacedKeysAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        foreach (KeyEntry[] batch in GetBatches(KeyEditReport.IsReplaced))
+        {
+            Dictionary<string, KeyEntry> liveKeys = await writer.ReadAsync(batch, cancellationToken);
+            foreach (KeyEntry key in liveKeys.Values)
+            {
+                yield return key;
+            }
+        }
+    }
 
     /// <summary>Reads the keys again that were written, or that were already equal.</summary>
     public async Task ForEachResultAsync(Func<IEnumerable<ConsulKey>, Task> onKeys, CancellationToken cancellationToken)
     {
-        IEnumerable<KeyEntry> names = Report
-            .GetNames(KeyEditReport.IsDone)
-            .Select(static name => new KeyEntry(name, []));
-        foreach (KeyEntry[] batch in names.Chunk(KeyEntry.MaxTransactionOperations))
+        foreach (KeyEntry[] batch in GetBatches(KeyEditReport.IsDone))
         {
             Dictionary<string, KeyEntry> liveKeys = await writer.ReadAsync(batch, cancellationToken);
             await onKeys(liveKeys.Values.Select(key => new ConsulKey(key, source.Location)));
+        }
+    }
+
+    private IEnumerable<KeyEntry[]> GetBatches(Func<KeyState, bool> isSelected) =>
+        Report
+            .GetNames(isSelected)
+            .Select(static name => new KeyEntry(name, []))
+            .Chunk(KeyEntry.MaxTransactionOperations);
+
+    // These keys come last, because other keys of the same command can share their prefixes.
+    private async Task DeleteRejectedKeysAsync(CancellationToken cancellationToken)
+    {
+        HashSet<string> selectedNames = [.. prefixByRejectedName.Keys];
+        foreach ((string name, string prefix) in prefixByRejectedName)
+        {
+            string? obstacle = await rejectedKeys.DeleteAsync(prefix, selectedNames, cancellationToken);
+            if (obstacle is not null)
+            {
+                Report.Explain(name, obstacle);
+            }
+
+            SetState(obstacle is null ? KeyState.Deleted : KeyState.Rejected, new KeyEntry(name, []));
         }
     }
 

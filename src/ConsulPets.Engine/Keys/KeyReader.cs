@@ -157,14 +157,7 @@ internal sealed class KeyReader(DataSource source)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        KeyRange scope = KeyRange.Around(prefix);
-        string[]? names = await ListNamesAsync(scope, string.Empty, cancellationToken);
-        if (names is null)
-        {
-            scope = KeyRange.Around(string.Empty);
-            names = await ListNamesAsync(scope, string.Empty, cancellationToken) ?? [];
-        }
-
+        (KeyRange scope, string[] names) = await ListAroundAsync(prefix, cancellationToken);
         repeatedNames.UnionWith(names.Where((name, index) => index > 0 && name == names[index - 1]));
         long? maxValueBytes = await source.Agent.ReadMaxValueBytesAsync(cancellationToken);
         var batches = new KeyBatches(names, maxValueBytes ?? KeyEntry.MaxTransactionBytes);
@@ -205,8 +198,9 @@ internal sealed class KeyReader(DataSource source)
             ? keys.GetValueOrDefault(name)
             : throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
-                problem,
-                "Save a snapshot, and read the key with Get-ConsulSnapshotKey.",
+                $"Consul rejects the name of the key '{new KeyEntry(name, [])}'.",
+                "If an earlier version of Consul has stored the key, save a snapshot, and read the key with "
+                    + "Get-ConsulSnapshotKey. To delete it, use Remove-ConsulKey.",
                 name
             );
     }
@@ -214,6 +208,29 @@ internal sealed class KeyReader(DataSource source)
     /// <summary>Returns the keys and the folders that are directly in a folder.</summary>
     public async Task<string[]> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
         await ListNamesAsync(KeyRange.Around(folder), "&separator=/", cancellationToken) ?? [];
+
+    /// <summary>Returns the names of the keys with a prefix.</summary>
+    public async Task<string[]> ListNamesAsync(string prefix, CancellationToken cancellationToken)
+    {
+        (_, string[] names) = await ListAroundAsync(prefix, cancellationToken);
+        return [.. names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+    }
+
+    // Lists a range that contains the prefix, and that Consul accepts.
+    private async Task<(KeyRange Scope, string[] Names)> ListAroundAsync(
+        string prefix,
+        CancellationToken cancellationToken
+    )
+    {
+        KeyRange scope = KeyRange.Around(prefix);
+        if (await ListNamesAsync(scope, string.Empty, cancellationToken) is { } names)
+        {
+            return (scope, names);
+        }
+
+        scope = KeyRange.Around(string.Empty);
+        return (scope, await ListNamesAsync(scope, string.Empty, cancellationToken) ?? []);
+    }
 
     // A token for the prefix 'shop/' cannot read the key 'shop'.
     private async Task<KeyEntry?> FindBesideFolderAsync(string name, CancellationToken cancellationToken)

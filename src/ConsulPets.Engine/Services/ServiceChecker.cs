@@ -30,7 +30,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
         }
 
-        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        using var reads = new ServiceReads(cluster, set, cancellationToken, asksLeader: true);
         return pod is null
             ? await CheckServiceAsync(reads, name!, null, source, cancellationToken)
             : await CheckPodAsync(reads, pod, source, cancellationToken);
@@ -48,7 +48,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return new ServiceSelection([], await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken));
         }
 
-        using var reads = new ServiceReads(cluster, set, cancellationToken);
+        using var reads = new ServiceReads(cluster, set, cancellationToken, asksLeader: true);
         return await new ServiceSelectionReader(reads, pattern).ReadAsync();
     }
 

@@ -16,12 +16,18 @@ internal sealed class ServiceReads : IDisposable
     private readonly Lazy<Task<bool>> reportsAclFiltering;
     private readonly Lazy<Task<Result<ObservedComponents>>> components;
 
-    public ServiceReads(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
+    /// <param name="asksLeader">Whether the results must be current. A follower can lack the last writes.</param>
+    public ServiceReads(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        CancellationToken cancellationToken,
+        bool asksLeader = false
+    )
     {
         Cluster = cluster;
         Set = set;
         StopToken = cancellationToken;
-        server = ReadOrder.PreferFollower(set);
+        server = asksLeader ? ReadOrder.PreferLeader(set) : ReadOrder.PreferFollower(set);
         Agent = cluster.Agent(set.Workload, server);
         Settings = ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings);
         components = new(() => new ComponentReader(cluster, set).ReadAsync(StopToken));

@@ -62,7 +62,10 @@ internal sealed class PetSetSession : IDisposable
         Id = id;
         this.request = request;
         this.openedAt = openedAt;
+        InitialContext = new InitialContext(request.Connection);
     }
+
+    public InitialContext InitialContext { get; }
 
     public int Id { get; }
 

@@ -25,11 +25,11 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         await Task.WhenAll(sourcesTask, mergeCheck);
         SnapshotSources sources = await sourcesTask;
         hasServerWithLoadedData = sources.HasLoadedData;
-        ConsulClient[] servers = [.. sources.Pods.Select(pod => cluster.Agent(workload, pod))];
-        int attempts = Math.Max(MinAttempts, servers.Length);
+        int attempts = Math.Max(MinAttempts, sources.Pods.Count);
         for (int attempt = 1; ; attempt++)
         {
-            ConsulClient server = servers[(attempt - 1) % servers.Length];
+            ObservedPod source = sources.Pods[(attempt - 1) % sources.Pods.Count];
+            ConsulClient server = cluster.Agent(workload, source);
             long startTime = cluster.Clock.GetTimestamp();
             try
             {
@@ -44,9 +44,11 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                     cluster.OnWarning?.Invoke($"The snapshot is incomplete: {gap}. See {DataComparison.Runbook}.");
                 }
 
+                IEnumerable<ObservedPod> silentPods = sources.SilentPods.Where(pod => pod.Name != source.Name);
+                snapshot = await PreferNewerAsync(snapshot, path, silentPods, cancellationToken);
                 return snapshot with
                 {
-                    MissingData = sources.MissingData,
+                    MissingData = sources.MissingData ?? snapshot.MissingData,
                     Namespace = workload.Namespace,
                     Context = cluster.Api.Connection.Context,
                     KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
@@ -80,6 +82,51 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 throw CreateNoLeaderError(exception);
             }
         }
+    }
+
+    // The file is complete at this point, so a server that hangs or fails cannot prevent the copy.
+    private async Task<ConsulSnapshot> PreferNewerAsync(
+        ConsulSnapshot snapshot,
+        string path,
+        IEnumerable<ObservedPod> silentPods,
+        CancellationToken cancellationToken
+    )
+    {
+        List<string> uncomparedServers = [];
+        foreach (ObservedPod pod in silentPods)
+        {
+            using TemporaryPath otherFile = TemporaryPath.Beside(path);
+            ConsulSnapshot? otherSnapshot = await cluster.TryAsync(pod.Name, async () =>
+            {
+                // This request has a short timeout, unlike the one for a snapshot.
+                ConsulClient server = cluster.Agent(workload, pod);
+                await server.FindLeaderAddressAsync(cancellationToken);
+                return await SnapshotFile.SaveAsync(
+                    otherFile.FullName,
+                    overwrites: true,
+                    file => ReceiveAsync(server, isStale: true, file, cancellationToken),
+                    cancellationToken
+                );
+            });
+            if (otherSnapshot is null)
+            {
+                uncomparedServers.Add(pod.Name);
+            }
+            else if (otherSnapshot.Index > snapshot.Index)
+            {
+                File.Move(otherFile.FullName, path, overwrite: true);
+                snapshot = otherSnapshot with { Path = path };
+            }
+        }
+
+        if (uncomparedServers.Count == 0)
+        {
+            return snapshot;
+        }
+
+        string gap = $"{Phrases.List(uncomparedServers)} returned no snapshot, and can have newer data";
+        cluster.OnWarning?.Invoke($"The snapshot can be outdated: {gap}. Save another one when all servers respond.");
+        return snapshot with { MissingData = gap };
     }
 
     private static bool IsTransient(ConsulPetsException exception) =>

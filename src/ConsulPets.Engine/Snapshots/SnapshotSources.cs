@@ -12,6 +12,11 @@ internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsS
     /// <summary>What these servers lack although another one has it. Null if no gap is known.</summary>
     public string? MissingData { get; init; }
 
+    /// <summary>
+    /// The servers that run but have not reported their state, if there is no leader. They can have the newest data.
+    /// </summary>
+    public IReadOnlyList<ObservedPod> SilentPods { get; init; } = [];
+
     /// <param name="stale">Whether the user accepts the data of any server.</param>
     /// <exception cref="ConsulPetsException">No server runs.</exception>
     public static async Task<SnapshotSources> FindAsync(
@@ -70,7 +75,15 @@ internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsS
 
         // Without agent:read, no index is known.
         long? newestIndex = servers.Max(static server => server.AppliedIndex);
-        return new SnapshotSources([.. orderedPods], stale) { HasLoadedData = newestIndex is null or > 0 };
+        bool hasLeader = servers.Any(static server => server.Leader is not null);
+        IEnumerable<ObservedPod> silentPods = pods.Where(pod =>
+            pod is { Running: true, Deleting: false } && !serverByPod.ContainsKey(pod.Name)
+        );
+        return new SnapshotSources([.. orderedPods], stale)
+        {
+            HasLoadedData = newestIndex is null or > 0,
+            SilentPods = stale && !hasLeader ? [.. silentPods] : [],
+        };
     }
 
     private async Task<SnapshotSources> PreferCompleteAsync(

@@ -92,6 +92,12 @@ internal static class RemovalRules
         );
     }
 
+    /// <summary>Returns whether neither a folder on a node nor another set keeps the data of the servers.</summary>
+    public static bool LosesDataWithPods(PetSetObservation set) =>
+        set.Neighbors.Count == 0
+        && set.Pods.Count > 0
+        && set.Pods.All(static pod => !pod.KeepsData || pod.HasTemporaryFolder);
+
     /// <returns>Null if there are no other sets.</returns>
     public static string? DescribeEffectOnNeighbors(PetSetObservation set)
     {

@@ -16,7 +16,7 @@ internal enum ConsulKeyChange
 }
 
 /// <summary>A key that differs from a folder or a file. It has no values, so that a pipeline can publish it.</summary>
-public sealed class ConsulKeyDifference
+public class ConsulKeyDifference
 {
     private readonly DataLocation location;
 
@@ -58,4 +58,14 @@ public sealed class ConsulKeyDifference
 
     /// <summary>Returns the change and the name, with escaped control characters.</summary>
     public override string ToString() => $"{Change}: {new KeyEntry(Key, [])}";
+}
+
+/// <summary>A key that differs from a folder or a file, with the lines that differ.</summary>
+public sealed class ConsulKeyLineDifference : ConsulKeyDifference
+{
+    internal ConsulKeyLineDifference(KeyDifference difference, DataLocation location)
+        : base(difference, location) => Lines = difference.Lines;
+
+    /// <summary>The lines that an import removes (-) and adds (+), without the secrets that were recognized.</summary>
+    public IReadOnlyList<string> Lines { get; }
 }

@@ -49,7 +49,7 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
         [KeyState.Rejected] = (
             "invalid name",
             "Consul rejects its name",
-            "Specify another name. To delete an old key with this name, use 'consul kv delete'."
+            "Specify another name. To delete an old key with this name, use Remove-ConsulKey."
         ),
         [KeyState.Misnamed] = (
             "misleading name",
@@ -68,7 +68,12 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
         ),
     };
 
+    private const string RejectedDeletionAction =
+        "Leave the key, which no client can read by its name. Or export the keys that start like it, "
+        + "delete all of them in one command, and import the export.";
+
     private readonly Dictionary<string, KeyState> states = [];
+    private readonly Dictionary<string, string> explanations = [];
 
     public bool HasPendingKeys => states.Values.Any(IsPending);
 
@@ -76,6 +81,9 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
     public bool IsBlocked { get; private set; }
 
     public bool HasPendingDeletions => states.ContainsValue(KeyState.Unwanted);
+
+    /// <summary>Whether the count of the result names keys, which a log then needs.</summary>
+    public bool NamesDeletedKeys => kind == KeyEditKind.Import && states.ContainsValue(KeyState.Deleted);
 
     private string Verb =>
         kind switch
@@ -97,6 +105,12 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
 
     /// <summary>Returns whether the command still has to write or delete a key.</summary>
     public static bool IsPending(KeyState state) => state is KeyState.New or KeyState.Changed or KeyState.Unwanted;
+
+    /// <summary>Returns whether the command still has to overwrite or delete a key that exists.</summary>
+    public static bool IsReplaced(KeyState state) => state is KeyState.Changed or KeyState.Unwanted;
+
+    /// <summary>Adds a sentence to the error for a key that cannot be deleted because of its name.</summary>
+    public void Explain(string name, string obstacle) => explanations[name] = $" {obstacle}";
 
     /// <summary>Returns whether a key is as the user wants it.</summary>
     public static bool IsDone(KeyState state) => state is KeyState.Restored or KeyState.Deleted or KeyState.Same;
@@ -140,9 +154,9 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
         }
 
         string result = $"Wrote {tally.FormatCount(KeyState.Restored)} to {target}.";
-        if (tally[KeyState.Deleted] > 0)
+        if (NamesDeletedKeys)
         {
-            result += $" {deletion}.";
+            result += $" {deletion}: {tally.FormatNames(KeyState.Deleted)}.";
         }
 
         return tally[KeyState.Same] == 0 ? result : $"{result} Already equal: {tally.FormatCount(KeyState.Same)}.";
@@ -173,11 +187,12 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
         from key in states
         where Refusals.ContainsKey(key.Value)
         let refusal = Refusals[key.Value]
+        let explanation = explanations.GetValueOrDefault(key.Key)
         select new ConsulPetsException(
             key.Value == KeyState.Missing ? ErrorId.KeyNotFound : ErrorId.KeyNotChanged,
             $"Cannot {Verb} the key '{new KeyEntry(key.Key, [])}' of {target}, "
-                + $"because {refusal.Problem}.{DescribeName(key.Key, key.Value)}",
-            refusal.Action,
+                + $"because {refusal.Problem}.{explanation ?? DescribeName(key.Key, key.Value)}",
+            explanation is null ? refusal.Action : RejectedDeletionAction,
             key.Key
         );
 

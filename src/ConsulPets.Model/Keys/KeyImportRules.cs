@@ -9,6 +9,9 @@ internal sealed record KeyDifference(ConsulKeyChange Change, KeyEdit Edit, int? 
 {
     /// <summary>Whether a client holds the key as a lock.</summary>
     public bool IsLocked { get; init; }
+
+    /// <summary>The result of <see cref="KeyLines.Compare"/>. Empty unless the user has asked for it.</summary>
+    public IReadOnlyList<string> Lines { get; init; } = [];
 }
 
 /// <summary>Decides what an import writes and deletes.</summary>
@@ -143,6 +146,25 @@ internal static class KeyImportRules
         // The index keeps a key that a client locks after this read, also with -Force.
         var deletion = new KeyEdit(currentKey.Name) { LastRead = (location, currentKey.Index) };
         return new KeyDifference(ConsulKeyChange.Removed, deletion, size);
+    }
+
+    /// <summary>Returns whether an import refuses to put a key back without -Force.</summary>
+    /// <param name="state">What the import that replaces the key does with it.</param>
+    public static bool NeedsForceToUndo(KeyState state, KeyEntry? currentKey) =>
+        state switch
+        {
+            KeyState.Changed => currentKey!.IsLocked,
+            KeyState.Unwanted => currentKey!.Name.Contains('\uFFFD'),
+            _ => false,
+        };
+
+    /// <summary>Returns the command that imports a copy. It names the cluster, as the default can change.</summary>
+    public static string FormatUndo(string copyPath, DataLocation target, bool needsForce)
+    {
+        var scope = new CommandScope(target.Namespace, target.Context, target.KubeConfig);
+        return scope.FormatCommand(
+            $"Import-ConsulKey {copyPath}{target.PetSet:-PetSet}{target.Address:-Address}{needsForce:-Force}"
+        );
     }
 
     /// <summary>Returns the edits in the order in which a failure does the least harm.</summary>

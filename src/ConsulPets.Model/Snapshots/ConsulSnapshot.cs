@@ -56,7 +56,7 @@ public sealed record ConsulSnapshot : ClusterObject
     /// <summary>Why the file is not valid. Null if it is.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>What the snapshot is known to lack, because no server had all data when it was just saved.</summary>
+    /// <summary>What a snapshot that was just saved can lack, because no server that responded had all data.</summary>
     public string? MissingData { get; init; }
 
     /// <inheritdoc/>

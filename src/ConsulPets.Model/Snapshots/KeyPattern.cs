@@ -23,6 +23,12 @@ internal sealed partial class KeyPattern(string text)
                 .Select(static symbol => symbol.Value[^1])
         );
 
+    /// <summary>
+    /// Whether the pattern names a folder, or all keys with a prefix. A leading slash is a likely mistake.
+    /// </summary>
+    public bool IsWholePrefix =>
+        !text.StartsWith('/') && (HasWildcard ? text == $"{Escape(Prefix)}*" : text.EndsWith('/'));
+
     /// <summary>Returns the pattern that matches only this name.</summary>
     public static string Escape(string name) =>
         string.Concat(

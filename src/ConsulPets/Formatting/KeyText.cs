@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Management.Automation;
+using ConsulPets.Keys;
 
 namespace ConsulPets.Formatting;
 
@@ -30,9 +31,7 @@ public static class KeyText
         }
 
         string name = $"{key.Properties[nameof(ConsulKey.Key)]?.Value}";
-        bool hasSecretName = name.Split('/')
-            .Any(static part => SecretPatterns.IsSecretName(part.TrimEnd('s')) || SecretPatterns.IsSecretName(part));
-        return hasSecretName && value.Length > 0
+        return KeyLines.HasSecretName(name) && value.Length > 0
             ? SecretPatterns.Hidden
             : SecretPatterns.Hide(Shorten(value, MaxLength));
     }

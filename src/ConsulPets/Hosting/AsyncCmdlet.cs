@@ -302,9 +302,13 @@ public abstract partial class AsyncCmdlet : PSCmdlet, IDisposable
             return LanguagePrimitives.IsTrue(confirm);
         }
 
-        bool isValid = LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact);
-        return isValid && impact is ConfirmImpact.Low or ConfirmImpact.Medium;
+        return ConfirmPreference is ConfirmImpact.Low or ConfirmImpact.Medium;
     }
+
+    private protected ConfirmImpact ConfirmPreference =>
+        LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact)
+            ? impact
+            : ConfirmImpact.High;
 
     // This method loads the engine. If that fails, the caller must be able to end the command.
     [MethodImpl(MethodImplOptions.NoInlining)]

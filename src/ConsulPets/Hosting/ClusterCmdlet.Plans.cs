@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Management.Automation;
+using System.Reflection;
 using System.Text.Json;
 using ConsulPets.Backups;
 using ConsulPets.Engine.Backups;
@@ -10,6 +12,16 @@ namespace ConsulPets.Hosting;
 public abstract partial class ClusterCmdlet
 {
     private readonly ConcurrentQueue<string> planNotes = [];
+
+    /// <summary>False if the command writes only files.</summary>
+    private protected virtual bool ChangesCluster => true;
+
+    /// <summary>
+    /// A sentence if the command changes the cluster of the default session, although the user has switched the context
+    /// since. Otherwise, null.
+    /// </summary>
+    private protected string? ContextSwitch =>
+        ChangesCluster ? usedDefaultSession?.InitialContext.DescribeSwitch() : null;
 
     /// <summary>
     /// Reports what is worth knowing but not wrong, such as a check that was not possible: as a verbose message, and
@@ -49,9 +61,15 @@ public abstract partial class ClusterCmdlet
         IReadOnlyList<string> warnings
     )
     {
-        IEnumerable<string> lines = notes.Concat(planNotes).Concat(warnings);
+        string? contextSwitch = ContextSwitch;
+        IEnumerable<string> lines = notes.Concat(planNotes).Concat(warnings).Append(contextSwitch).OfType<string>();
         string footer = string.Concat(lines.Select(static line => $"\n  {line}"));
         if (!await base.ConfirmAsync(plan + footer, question + footer))
+        {
+            return false;
+        }
+
+        if (contextSwitch is not null && !await ConfirmAsHighImpactAsync(question + footer))
         {
             return false;
         }
@@ -63,6 +81,15 @@ public abstract partial class ClusterCmdlet
 
         return true;
     }
+
+    // Asks if PowerShell has not asked, but would have for a command with a high impact.
+    private Task<bool> ConfirmAsHighImpactAsync(string question) =>
+        PromptAsync(() =>
+        {
+            bool hasHighImpact = GetType().GetCustomAttribute<CmdletAttribute>()!.ConfirmImpact == ConfirmImpact.High;
+            bool isDecided = hasHighImpact || IsBound("Confirm") || ConfirmPreference != ConfirmImpact.High;
+            return isDecided || ShouldContinue(PlainText.Sanitize(question), MyInvocation.MyCommand.Name);
+        });
 
     /// <summary>
     /// Shows the plan or asks the question, and then runs a change between two Events. Returns false if the change did

@@ -18,6 +18,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     private Func<ConsulPetsException, Task<ConsulPetsException>>? explainError;
     private string[] commandLineParameters = [];
     private TargetResolver? connectedResolver;
+    private PetSetSession? usedDefaultSession;
 
     /// <summary>Creates the cmdlet.</summary>
     protected ClusterCmdlet() => Resolver = new TargetResolver(this);
@@ -124,7 +125,11 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
     private protected bool HasScriptBlockArgument { get; private set; }
 
     // A command keeps its default for one input object, even if another terminal switches the context meanwhile.
-    private protected sealed override void BeginRecord() => PetSetSessions.CheckContext(RunspaceId);
+    private protected sealed override void BeginRecord()
+    {
+        usedDefaultSession = null;
+        PetSetSessions.CheckContext(RunspaceId);
+    }
 
     private protected virtual void Terminate(ErrorRecord error) => EndWithError(error);
 
@@ -155,6 +160,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
         planNotes.Clear();
         await WarnAboutColumnsAsync();
         ClusterConnection cluster = await connectedResolver.ConnectAsync();
+        usedDefaultSession ??= connectedResolver.FindDefaultSession();
         cluster = cluster with
         {
             // The host of a test can supply a clock.

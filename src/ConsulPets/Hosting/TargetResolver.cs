@@ -83,6 +83,10 @@ internal sealed partial class TargetResolver(AsyncCmdlet cmdlet)
         return hasLocation ? null : PetSetSessions.FindDefault(cmdlet.RunspaceId)?.ToSession();
     }
 
+    /// <summary>Returns the default session if it chooses the cluster. Otherwise, null.</summary>
+    public PetSetSession? FindDefaultSession() =>
+        Session is null && FindCurrentSession() is { } session ? PetSetSessions.Get(session) : null;
+
     /// <summary>Connects to the cluster of the session, else to the cluster that the arguments select.</summary>
     public async Task<ClusterConnection> ConnectAsync()
     {

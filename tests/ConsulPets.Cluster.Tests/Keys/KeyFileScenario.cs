@@ -363,7 +363,7 @@ public sealed class KeyFileScenario
         string file = Path.Combine(ns.Folder, "shop.yaml");
 
         Assert.Equal("OutFileExists", shell.Run("Export-ConsulKey shop/* $file @kube").ErrorId);
-        Assert.Equal("KeyNotFound", shell.Run("Export-ConsulKey shop/*, Shop/* $file @kube -Force").ErrorId);
+        Assert.Equal("KeyNotFound", shell.Run("Export-ConsulKey shop/*, Shop/a $file @kube -Force").ErrorId);
         Assert.Equal("earlier", File.ReadAllText(file));
 
         shell.Ok("Export-ConsulKey shop/*, shop/a $file @kube -Force");

@@ -32,7 +32,7 @@ public sealed class UpdateRefusedScenario
                     ("Update-ConsulPetSet consul @kube -Image busybox", "ImageNotUsable"),
                     (
                         "Update-ConsulPetSet consul @kube -Image $other -ServerConfig @{ limits = @{ none_such = 1 } }",
-                        "ImageNotUsable"
+                        "ServerConfigInvalid"
                     ),
                     ("Undo-ConsulPetSet consul @kube", "RevisionNotFound"),
                     ("Undo-ConsulPetSet consul @kube -ToRevision 7", "RevisionNotFound"),

@@ -1,5 +1,6 @@
 using System.Text;
 using ConsulPets.Engine.Snapshots;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Tests.Snapshots;
 
@@ -131,6 +132,49 @@ public sealed class SnapshotSaverTests : FakeClusterTest
         await SaveAsync(stale: true);
         Assert.Equal(2, Requests.Select(static request => request.Path).Distinct().Count());
         Assert.All(Requests, static request => Assert.Equal("?stale", request.Query));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stale_snapshot_is_the_newest_one_also_if_a_server_does_not_report_its_state(bool isSilentNewer)
+    {
+        string[] files = [.. ((string[])["consul-1.22", "consul-2.1"]).Select(GetRecordedPath)];
+        SnapshotContent[] contents = await Task.WhenAll(
+            files.Select(static file => SnapshotFile.ReadAsync(file, default))
+        );
+        Assert.NotEqual(contents[0].Index, contents[1].Index);
+        (string older, string newer) =
+            contents[0].Index < contents[1].Index ? (files[0], files[1]) : (files[1], files[0]);
+        Lab.Set.Consul.Leader = null;
+        Lab.Server.On("GET", ".*:consul-2:.*/v1/status/peers", 500, "busy");
+        Lab.Server.On("GET", ".*/v1/snapshot", call =>
+        {
+            bool isSilent = call.Request.Path.Contains("consul-2", StringComparison.Ordinal);
+            return call
+                .Context.Response.Body.WriteAsync(File.ReadAllBytes(isSilent == isSilentNewer ? newer : older))
+                .AsTask();
+        });
+
+        ConsulSnapshot snapshot = await SaveAsync(stale: true);
+
+        Assert.Equal(await File.ReadAllBytesAsync(newer), await File.ReadAllBytesAsync(Target));
+        Assert.Equal((Target, null), (snapshot.Path, snapshot.MissingData));
+
+        static string GetRecordedPath(string version) =>
+            Path.Combine(AppContext.BaseDirectory, "Recorded", version, "snapshot.snap");
+    }
+
+    [Fact]
+    public async Task Stale_snapshot_names_a_running_server_that_cannot_be_compared()
+    {
+        Lab.Set.Consul.Leader = null;
+        Answer((200, Whole));
+        Lab.Server.On("GET", ".*:consul-2:.*", 500, "busy");
+
+        ConsulSnapshot snapshot = await SaveAsync(stale: true);
+
+        Assert.Contains("consul-2", snapshot.MissingData, StringComparison.Ordinal);
     }
 
     [Theory]

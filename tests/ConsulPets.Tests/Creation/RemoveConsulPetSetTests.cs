@@ -1,3 +1,6 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Tests.Creation;
 
 public sealed class RemoveConsulPetSetTests : FakeShellTest
@@ -10,6 +13,26 @@ public sealed class RemoveConsulPetSetTests : FakeShellTest
         Assert.Empty(Server.Writes);
         Assert.Equal("PetSetNotFound", Shell.Run("Remove-ConsulPetSet missing, consul @kube -Confirm:$false").ErrorId);
         Assert.Contains("Removed default/consul", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("emptyDir", "", true)]
+    [InlineData("emptyDir", "-KeepPets", false)]
+    [InlineData("hostPath", "", false)]
+    public void Plan_says_that_a_set_without_volumes_loses_its_data(string volume, string parameters, bool losesData)
+    {
+        Set.Change(static set => set["spec"]!.AsObject().Remove("volumeClaimTemplates"));
+        foreach (int ordinal in (int[])[0, 1, 2])
+        {
+            Set.Cluster.Remove("default", "persistentvolumeclaims", $"data-consul-{ordinal}");
+            Set.Cluster.Change("default", "pods", $"consul-{ordinal}", pod =>
+                pod["spec"]!["volumes"] = JsonNode.Parse($$"""[{ "name": "data", "{{volume}}": {} }]""")
+            );
+        }
+
+        string plan = Shell.Show($"Remove-ConsulPetSet consul {parameters} @kube -WhatIf");
+
+        Assert.Equal(losesData, Regex.IsMatch(plan, @"deletes\s+all\s+its\s+data"));
     }
 
     [Theory]

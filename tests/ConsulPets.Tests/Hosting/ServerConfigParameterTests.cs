@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Hosting;
 
@@ -51,6 +53,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("""{"node_meta": {"rack": 1}}""", "strings")]
     [InlineData("""{"retry_interval": "7d"}""", "a duration")]
     [InlineData("""{"log_level": "WARNING"}""", "WARN, or ERROR")]
+    [InlineData("""{"log_level": "INFO", "Log_Level": "WARN"}""", "twice")]
     [InlineData("""{"bootstrap": true}""", "'bootstrap'")]
     [InlineData("""{"Node_Name": ["consul-server"]}""", "'node_name'")]
     [InlineData("""{"node_id": "adf4238a-882b-9ddc-4a9d-5b6758e4159e"}""", "'node_id'")]
@@ -95,6 +98,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
             + "autopilot = @{ redundancy_zone_tag = 'zone' }; log_file = $null }",
         0
     )]
+    [InlineData("@{ limits = @{ grpc_max_conns_per_client = 200; rpc_max_header_bytes = 1 }; token_dirs = '/a' }", 0)]
     [InlineData("@{ limits = @{ quantum_rate = 1 } }", 1)]
     [InlineData("@{ ports = @{ http3 = 1 }; log_levels = 'x' } -Image hashicorp/consul:2.9.0", 2)]
     public void Settings_of_other_versions_are_accepted(string value, int warnings)
@@ -127,6 +131,7 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     [InlineData("@{ ports = @{ serf_wan = 8502; grpc = 8502 } }", "ports.serf_wan")]
     [InlineData("@{ ports = @{ https = $null } } -Insecure -Tls", "ports.https")]
     [InlineData("@{ ports = @{ https = -1; http = 8500 } } -Insecure -Tls", "ports.https")]
+    [InlineData("@{ Domain = 'corp' } -Secure", "domain")]
     [InlineData("@{ client_addr = '127.0.0.1' }", "client_addr")]
     [InlineData("@{ client_addr = $null }", "client_addr")]
     [InlineData("@{ addresses = @{ dns = '10.0.0.1' } }", "addresses.dns")]
@@ -172,6 +177,50 @@ public sealed class ServerConfigParameterTests : FakeShellTest
             result.Verbose.Count(static line => line.StartsWith("-ServerConfig sets", StringComparison.Ordinal))
         );
     }
+
+    [Fact]
+    public void Known_names_get_the_spelling_of_Consul_and_the_names_in_a_map_keep_theirs()
+    {
+        const string Settings = "@{ Limits = @(@{ RPC_Rate = 7 }); Node_Meta = @{ Domain = 'a' } }";
+        Shell.Ok($"New-ConsulPetSet other -ServerConfig {Settings} @kube -WhatIf");
+
+        string bodies = string.Concat(Server.Requests.Select(static request => request.Body));
+        Assert.All((string[])["rpc_rate", "node_meta", "Domain"], name => Assert.Matches(name, bodies));
+    }
+
+    [Fact]
+    public void Name_that_resembles_a_known_one_is_accepted_if_the_image_accepts_it()
+    {
+        AnswerTrial("Consul v1.21.4");
+
+        ShellResult result = Shell.Ok("New-ConsulPetSet other -ServerConfig @{ log_levels = 'a' } @kube");
+
+        Assert.DoesNotContain(result.Warnings, static text => text.Contains("log_levels", StringComparison.Ordinal));
+        Assert.NotNull(Set.Cluster.Find("default", "statefulsets", "other"));
+    }
+
+    [Theory]
+    [InlineData("New-ConsulPetSet other")]
+    [InlineData("Update-ConsulPetSet consul")]
+    public void Misspelled_name_is_refused_if_the_image_cannot_be_asked(string command)
+    {
+        Server.On("POST", ".*/pods", static call => call.StatusAsync(403, "Forbidden", "pods is forbidden"));
+
+        ShellResult result = Shell.Run($"{command} -ServerConfig @{{ log_levle = 'debug' }} @kube");
+
+        Assert.Equal("ServerConfigInvalid", result.ErrorId);
+        Assert.Matches("'log_level'.*create Pods", result.Errors[0].ErrorDetails.RecommendedAction);
+    }
+
+    private void AnswerTrial(string output) => Server.On("POST", ".*/pods", call =>
+        {
+            JsonObject pod = call.Json();
+            var state = new { terminated = new { exitCode = 0, message = output } };
+            pod["status"] = JsonSerializer.SerializeToNode(
+                new { containerStatuses = new[] { new { name = "task", state } } }
+            );
+            return call.AnswerAsync(call.Request.IsDryRun ? pod : Set.Cluster.Put("pods", pod).DeepClone(), 201);
+        });
 
     private void Write(string text)
     {

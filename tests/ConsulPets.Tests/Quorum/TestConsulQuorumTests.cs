@@ -65,7 +65,35 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     }
 
     [Fact]
-    public void Node_without_a_server_is_an_error_if_the_account_cannot_read_nodes()
+    public void Node_that_the_account_cannot_read_is_accepted_if_any_node_can_fail()
+    {
+        Forbid("/api/v1/nodes.*");
+        foreach (int ordinal in (int[])[0, 1, 2])
+        {
+            Set.Cluster.Change("default", "pods", $"consul-{ordinal}", pod =>
+                pod["spec"]!["nodeName"] = $"worker-{ordinal}"
+            );
+        }
+
+        Assert.Equal(true, Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Node other @kube").Output).BaseObject);
+        Assert.Equal("KubernetesForbidden", Shell.Run("Test-ConsulQuorum consul -Node worker-1, other @kube").ErrorId);
+        Assert.Equal("KubernetesForbidden", Shell.Run("Test-ConsulQuorum consul -Node one, other @kube").ErrorId);
+    }
+
+    [Fact]
+    public void Node_that_the_account_cannot_read_is_accepted_if_a_Pod_of_the_namespace_runs_on_it()
+    {
+        const string Pod = """
+            { "metadata": { "name": "web", "namespace": "default" }, "spec": { "nodeName": "worker-2" } }
+            """;
+        Forbid("/api/v1/nodes.*");
+        Set.Cluster.Put("pods", System.Text.Json.Nodes.JsonNode.Parse(Pod)!.AsObject());
+
+        Assert.Equal(true, Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Node worker-2 @kube").Output).BaseObject);
+    }
+
+    [Fact]
+    public void Node_that_the_account_cannot_read_is_an_error_if_a_mistyped_name_can_hide_a_loss_of_quorum()
     {
         Forbid("/api/v1/nodes.*");
 

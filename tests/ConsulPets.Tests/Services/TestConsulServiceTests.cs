@@ -48,6 +48,14 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     }
 
     [Fact]
+    public void Service_that_the_followers_still_lack_is_found()
+    {
+        Server.On("GET", ".*:consul-[12]:.*/v1/health/.*", 200, "[]");
+
+        Assert.DoesNotMatch("Failed|Unknown", Shell.Show("Test-ConsulService web @kube"));
+    }
+
+    [Fact]
     public void Healthy_service_has_a_short_table_and_nothing_is_written()
     {
         Assert.Matches(

@@ -22,7 +22,7 @@ internal static class KeySourceReader
             {
                 new KeyFolderReader(realPath, keys, onVerbose).Read();
             }
-            else if (Path.GetExtension(path).ToLowerInvariant() is ".yaml" or ".yml")
+            else if (IsYaml(path))
             {
                 FileKinds.RequireRegularFile(realPath);
                 new KeyYamlReader(keys).Read(realPath);
@@ -44,6 +44,8 @@ internal static class KeySourceReader
 
         return keys.Build();
     }
+
+    public static bool IsYaml(string path) => Path.GetExtension(path).ToLowerInvariant() is ".yaml" or ".yml";
 
     private static ConsulPetsException CreateReadError(string path, Exception exception)
     {

@@ -11,12 +11,13 @@ internal static class PetSetManifest
 {
     /// <summary>Checks values that Kubernetes would accept although no server can start with them.</summary>
     /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid.</exception>
+    /// <param name="areNamesAccepted">Whether the image has accepted the names of the settings.</param>
     /// <returns>Warnings.</returns>
-    public static IReadOnlyList<string> Check(PetSetSpecification specification)
+    public static IReadOnlyList<string> Check(PetSetSpecification specification, bool areNamesAccepted = false)
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
         return specification.ServerConfigJson is { } settings
-            ? ServerConfiguration.Check(settings, specification.Image)
+            ? ServerConfiguration.Check(settings, specification.Image, areNamesAccepted)
             : [];
     }
 

@@ -3,8 +3,14 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
 
+/// <param name="Text">The problem, without the value of the setting.</param>
+/// <param name="Correction">Null for an unknown key that resembles no other.</param>
+/// <param name="UnknownKey">The name, if the list lacks it. Null for an invalid value.</param>
+internal sealed record SettingProblem(string Text, string? Correction, string? UnknownKey = null);
+
 /// <summary>
-/// The keys of Consul's configuration file, and their types. A server does not start if the file contains others.
+/// The keys of Consul's configuration file, and their types. Each release of Consul can add keys, so the list decides
+/// about a name only if no image can be asked.
 /// </summary>
 internal static class ServerConfigKeys
 {
@@ -18,22 +24,50 @@ internal static class ServerConfigKeys
     public static bool AreKnownFor(string? image) =>
         ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= NewestKnownVersion;
 
-    /// <summary>
-    /// Returns the problems of a configuration, without its values. An unknown key that resembles no other has no
-    /// correction.
-    /// </summary>
+    /// <summary>Gives the known keys their usual spelling, because Consul ignores their case.</summary>
     /// <param name="section">The path of the settings, with a final period.</param>
-    public static IEnumerable<(string Problem, string? Correction)> Check(JsonObject settings, string section = "") =>
+    /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
+    public static void Normalize(JsonObject settings, string section = "")
+    {
+        KeyValuePair<string, JsonNode?>[] entries = [.. settings];
+        settings.Clear();
+        foreach ((string key, JsonNode? value) in entries)
+        {
+            Setting? setting = Find(section, key);
+            string name = setting?.Key ?? key;
+            if (settings.ContainsKey(name))
+            {
+                throw new ConsulPetsException(
+                    ErrorId.ServerConfigInvalid,
+                    $"-ServerConfig contains '{section}{name}' twice, because Consul ignores the case of a name.",
+                    "Remove one of them.",
+                    "ServerConfig"
+                );
+            }
+
+            settings[name] = value;
+            if (setting is { Type: "object" } && UnwrapSingleItem(value) is JsonObject block)
+            {
+                Normalize(block, $"{setting.Path}.");
+            }
+        }
+    }
+
+    /// <summary>Returns the problems of a configuration.</summary>
+    /// <param name="section">The path of the settings, with a final period.</param>
+    public static IEnumerable<SettingProblem> Check(JsonObject settings, string section = "") =>
         settings.SelectMany(setting => Check(section, setting.Key, setting.Value));
 
-    private static IEnumerable<(string Problem, string? Correction)> Check(string section, string key, JsonNode? value)
-    {
-        Setting? setting = Array.Find(KnownSettings, candidate =>
+    private static Setting? Find(string section, string key) =>
+        Array.Find(KnownSettings, candidate =>
             candidate.Section == section && candidate.Key.Equals(key, StringComparison.OrdinalIgnoreCase)
         );
-        if (setting is null)
+
+    private static IEnumerable<SettingProblem> Check(string section, string key, JsonNode? value)
+    {
+        if (Find(section, key) is not { } setting)
         {
-            return [($"the unknown setting '{section}{key}'", FindCorrection(section, key.ToLowerInvariant()))];
+            return [new($"the unknown setting '{section}{key}'", FindCorrection(section, key.ToLowerInvariant()), key)];
         }
 
         // Consul reads a list with one item as that item, because HCL writes blocks this way.
@@ -44,7 +78,7 @@ internal static class ServerConfigKeys
 
         if (value is not null && CheckType(setting.Type, value) is { } expectedValue)
         {
-            return [($"an invalid value for '{setting.Path}'", $"Specify {expectedValue}.")];
+            return [new($"an invalid value for '{setting.Path}'", $"Specify {expectedValue}.")];
         }
 
         return setting.Type == "object" && value is JsonObject block ? Check(block, $"{setting.Path}.") : [];

@@ -16,9 +16,10 @@ internal static class ServerConfiguration
     }
 
     /// <summary>Checks the value of -ServerConfig.</summary>
+    /// <param name="areNamesAccepted">Whether the image has accepted the names of the settings.</param>
     /// <returns>Warnings about settings that only other versions of Consul can know.</returns>
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
-    public static IReadOnlyList<string> Check(string settings, string? image)
+    public static IReadOnlyList<string> Check(string settings, string? image, bool areNamesAccepted = false)
     {
         JsonObject configuration = ServerConfigText.Parse(settings);
         if (FindKey(configuration, "datacenter") is not null)
@@ -44,14 +45,22 @@ internal static class ServerConfiguration
         }
 
         var warnings = new List<string>();
-        foreach ((string problem, string? correction) in ServerConfigKeys.Check(configuration))
+        foreach ((string problem, string? correction, string? unknownKey) in ServerConfigKeys.Check(configuration))
         {
+            if (unknownKey is not null && areNamesAccepted)
+            {
+                continue;
+            }
+
             if (correction is not null && ServerConfigKeys.AreKnownFor(image))
             {
+                const string TrialAdvice =
+                    " If the name is correct, Consul can confirm that. "
+                    + "Run the command without -WhatIf, and with an account that can create Pods.";
                 throw new ConsulPetsException(
                     ErrorId.ServerConfigInvalid,
                     $"-ServerConfig contains {problem}. The servers would not start.",
-                    correction,
+                    unknownKey is null ? correction : correction + TrialAdvice,
                     "ServerConfig"
                 );
             }

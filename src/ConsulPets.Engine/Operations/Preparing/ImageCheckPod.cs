@@ -29,37 +29,27 @@ internal static class ImageCheckPod
     )
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        JsonObject pod = HelperPod.BuildForCommand(
-            name,
-            workload.Namespace,
+        JsonObject pod = BuildWithoutFiles(
+            (workload.Namespace, name),
             HelperPod.CreateOwnerReference(workload),
             template,
-            server,
-            [
-                "sh",
-                "-c",
-                ShellScript.ReadWithoutComments("image-check.sh"),
-                "sh",
-                ConsulDetector.GetProgram(server),
-                .. ConsulContainer.GetConfigurationPaths(server),
-            ],
-            (HelperPod.CreateEmptyVolume("image-check"), HelperPod.CreateMount("image-check", Folder))
-        );
-        JsonNode container = pod["spec"]!["containers"]![0]!;
-        container["image"] = image;
-        container["resources"] = HelperResources.CreateForProgram(server);
-
-        // Everyone who can list Pods reads their variables.
-        string settings = SecretPatterns.Substitute(
+            image,
             (string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty
         );
-        container["env"] = new JsonArray([
-            HelperPod.CreateVariable("NEW_CONFIG", settings),
-            .. server
-                .Items("env")
-                .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
-                .Select(static variable => JsonObject.Create(variable)),
-        ]);
+        JsonNode container = pod["spec"]!["containers"]![0]!;
+        foreach (string path in ConsulContainer.GetConfigurationPaths(server))
+        {
+            container["command"]!.AsArray().Add((JsonNode)path);
+        }
+
+        foreach (JsonElement variable in server.Items("env"))
+        {
+            if (variable.Text("name") == "CONSUL_LOCAL_CONFIG")
+            {
+                container["env"]!.AsArray().Add(JsonObject.Create(variable));
+            }
+        }
+
         if (node is not null)
         {
             pod["spec"]!["nodeName"] = node;
@@ -85,6 +75,35 @@ internal static class ImageCheckPod
             }
         }
 
+        return pod;
+    }
+
+    /// <summary>Returns a Pod that validates only the specified settings, and needs no object of the set.</summary>
+    /// <param name="owner">Null for a set that does not exist yet.</param>
+    public static JsonObject BuildWithoutFiles(
+        (string Namespace, string Name) podName,
+        JsonObject? owner,
+        JsonElement template,
+        string image,
+        string settings
+    )
+    {
+        JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
+        JsonObject pod = HelperPod.BuildForCommand(
+            podName.Name,
+            podName.Namespace,
+            owner,
+            template,
+            server,
+            ["sh", "-c", ShellScript.ReadWithoutComments("image-check.sh"), "sh", ConsulDetector.GetProgram(server)],
+            (HelperPod.CreateEmptyVolume("image-check"), HelperPod.CreateMount("image-check", Folder))
+        );
+        JsonNode container = pod["spec"]!["containers"]![0]!;
+        container["image"] = image;
+        container["resources"] = HelperResources.CreateForProgram(server);
+
+        // Everyone who can list Pods reads their variables.
+        container["env"] = new JsonArray(HelperPod.CreateVariable("NEW_CONFIG", SecretPatterns.Substitute(settings)));
         return Sidecars.DisableInjection(pod);
     }
 }

@@ -254,7 +254,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
                 if (result.ExitCode == 0)
                 {
-                    return new ImageCheck("unknown");
+                    return new ImageCheck(ImageCheck.UnknownVersion);
                 }
             }
 

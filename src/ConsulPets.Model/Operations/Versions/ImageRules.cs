@@ -8,6 +8,9 @@ namespace ConsulPets.Operations;
 /// </param>
 internal sealed record ImageCheck(string? Version, string Problem = "", bool IsConclusive = true)
 {
+    /// <summary>The version of an image without a shell, which cannot report a version or validate settings.</summary>
+    public const string UnknownVersion = "unknown";
+
     /// <summary>
     /// Whether the account lacks the permission for the check. A quota or a policy that rejects the Pod is another
     /// problem.

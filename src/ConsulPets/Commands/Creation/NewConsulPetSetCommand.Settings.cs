@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Management.Automation;
 using System.Text.RegularExpressions;
+using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
 using ConsulPets.Manifests;
 
@@ -63,6 +65,22 @@ public sealed partial class NewConsulPetSetCommand
 
         object? FindArgument(string name) =>
             MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (IsIgnoredColumn(name) ? null : ReadCell(name));
+    }
+
+    // Returns warnings.
+    private async Task<IReadOnlyList<string>> CheckSpecificationAsync(
+        ClusterConnection cluster,
+        PetSetSpecification specification
+    )
+    {
+        bool areNamesAccepted =
+            specification.ServerConfigJson is { } settings
+            && !await OnPipelineThreadAsync(IsWhatIf)
+            && await new SettingsTrial(WithProgress(cluster, "Validating the settings"), settings).RunAsync(
+                specification,
+                StopToken
+            );
+        return PetSetManifest.Check(specification, areNamesAccepted);
     }
 
     private PetSetKind? ReadKind()

@@ -207,7 +207,7 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         PetSetSpecification specification = settings.ApplyTo(
             new PetSetSpecification { Name = Name, Namespace = namespaceName }
         );
-        IReadOnlyList<string> warnings = PetSetManifest.Check(specification);
+        IReadOnlyList<string> warnings = await CheckSpecificationAsync(cluster, specification);
         if (!settings.ChoosesProtections)
         {
             var reader = new ProtectionReader(cluster, specification);

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using ConsulPets.Completion;
+using ConsulPets.Creation;
 using ConsulPets.Engine.Creation;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
@@ -124,7 +125,9 @@ public sealed class RemoveConsulPetSetCommand : ClusterCmdlet
     {
         if (plan.Claims.Count == 0)
         {
-            return "It has no volumes.";
+            return !plan.KeepsPods && plan.Observation is { } set && RemovalRules.LosesDataWithPods(set)
+                ? "It has no volumes, so this deletes all its data. It cannot be undone."
+                : "It has no volumes.";
         }
 
         if (PurgeVolumes)

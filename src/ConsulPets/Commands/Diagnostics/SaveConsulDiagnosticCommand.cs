@@ -16,6 +16,8 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    private protected override bool ChangesCluster => false;
+
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload set) = await OpenPetSetAsync(isReading: true);

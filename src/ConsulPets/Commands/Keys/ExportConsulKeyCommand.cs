@@ -29,6 +29,8 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    private protected override bool ChangesCluster => false;
+
     protected override async Task ProcessAsync()
     {
         RefusePipelineInput();
@@ -66,7 +68,7 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
                 }
             }
 
-            if (!hasMatch)
+            if (!hasMatch && !pattern.IsWholePrefix)
             {
                 throw CreateNotFoundError(pattern, source);
             }

@@ -74,7 +74,7 @@ public abstract partial class KeyCmdlet
         // An error and a later command can stop the pipeline, so both come after the last write.
         foreach (KeyEditor editor in editors)
         {
-            await InformAsync(editor.Report.DescribeCount());
+            await InformAsync(editor.Report.DescribeCount(), isLogged: editor.Report.NamesDeletedKeys);
         }
 
         DescribeStop = null;

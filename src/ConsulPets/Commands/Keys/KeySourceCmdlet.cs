@@ -24,6 +24,8 @@ public abstract class KeySourceCmdlet : KeyCmdlet
     [PetSetRow]
     public override PetSetReference? PetSet { get; set; }
 
+    private protected virtual bool ShowsLines => false;
+
     /// <summary>Reads the folder or the file, and compares its keys with those of the target.</summary>
     /// <param name="prunes">Whether to find the keys that an import deletes, and to refuse a likely mistake.</param>
     private protected async Task<KeyComparison> CompareAsync(
@@ -40,7 +42,7 @@ public abstract class KeySourceCmdlet : KeyCmdlet
 
         DataLocation location = await OnPipelineThreadAsync(() => SpecifiedLocation);
         DataSource target = await OpenTargetAsync(location);
-        KeyDifference[] differences = await findDifferences(new KeyComparer(target, source));
+        KeyDifference[] differences = await findDifferences(new KeyComparer(target, source, ShowsLines));
         KeyImportRules.RequireFilledFolders(source, differences);
         return new KeyComparison(source, location, target, differences);
     }

@@ -30,6 +30,8 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
     [Parameter]
     public SwitchParameter GitOps { get; set; }
 
+    private protected override bool ChangesCluster => false;
+
     private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);

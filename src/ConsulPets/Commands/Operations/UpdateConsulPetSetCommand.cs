@@ -149,7 +149,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 
         if (change.ServerConfigJson is not null)
         {
-            await CheckServerConfigAsync(change.ServerConfigJson, Image ?? workload.Image);
+            await CheckServerConfigAsync(cluster, workload, change.ServerConfigJson);
         }
 
         if (change is { Values.Count: 0, ServerConfigJson: null })
@@ -195,9 +195,17 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
     }
 
-    private async Task CheckServerConfigAsync(string json, string image)
+    private async Task CheckServerConfigAsync(ClusterConnection cluster, ObservedWorkload workload, string json)
     {
-        foreach (string warning in ServerConfiguration.Check(json, image))
+        string image = Image ?? workload.Image;
+        bool areNamesAccepted =
+            !await OnPipelineThreadAsync(IsWhatIf)
+            && await new SettingsTrial(WithProgress(cluster, "Validating the settings"), json).RunAsync(
+                workload,
+                image,
+                StopToken
+            );
+        foreach (string warning in ServerConfiguration.Check(json, image, areNamesAccepted))
         {
             await WarnAsync(warning);
         }

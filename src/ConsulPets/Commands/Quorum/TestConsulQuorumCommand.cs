@@ -2,6 +2,7 @@ using System.Management.Automation;
 using System.Text.Json;
 using ConsulPets.Completion;
 using ConsulPets.Hosting;
+using ConsulPets.Quorum;
 
 namespace ConsulPets.Commands;
 
@@ -50,9 +51,18 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
             StopToken
         );
         IEnumerable<string> nodesWithServers = set.Pods.Select(static pod => pod.Node).OfType<string>();
+        List<string> unconfirmedNodes = [];
         foreach (string node in Node.Except(nodesWithServers, StringComparer.OrdinalIgnoreCase))
         {
-            await CheckNodeAsync(cluster, node);
+            if (!await ConfirmNodeAsync(cluster, workload, node))
+            {
+                unconfirmedNodes.Add(node);
+            }
+        }
+
+        if (test.Answer == QuorumAnswer.Yes && unconfirmedNodes.Count > 0)
+        {
+            RequireSameAnswerForAnyNode(set with { Neighbors = neighbors }, unconfirmedNodes);
         }
 
         foreach (string reason in test.Reasons)
@@ -65,34 +75,52 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         ConsulQuorumTest TestQuorum(PetSetObservation observation)
         {
             string[] lostServers =
-                nodes.Length > 0 ? GetServersOnNodes(nodes, observation with { Neighbors = neighbors }) : Without;
+                nodes.Length > 0 ? NodeLoss.GetServers(observation with { Neighbors = neighbors }, nodes) : Without;
             return ConsulQuorumTest.Evaluate(observation, lostServers, Graceful);
         }
     }
 
-    // A mistyped node has no servers, so the answer would be yes.
-    private async Task CheckNodeAsync(ClusterConnection cluster, string node)
+    // A mistyped node has no servers, so the answer would be yes. Returns false if the account cannot find that out.
+    private async Task<bool> ConfirmNodeAsync(ClusterConnection cluster, ObservedWorkload workload, string node)
     {
         try
         {
-            if (!await NodeExistsAsync(cluster, node))
+            if (await NodeExistsAsync(cluster, node))
             {
-                throw new ConsulPetsException(
-                    ErrorId.NodeNotFound,
-                    $"The cluster has no node '{node}'.",
-                    Advice.Run("To list the nodes", $"kubectl get nodes"),
-                    node
-                );
+                return true;
             }
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
+            string name = node.ToLowerInvariant();
+            IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                null,
+                $"spec.nodeName={name}",
+                StopToken
+            );
+            return pods.Any(pod => pod.Text("spec", "nodeName") == name);
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.NodeNotFound,
+            $"The cluster has no node '{node}'.",
+            Advice.Run("To list the nodes", $"kubectl get nodes"),
+            node
+        );
+    }
+
+    private void RequireSameAnswerForAnyNode(PetSetObservation set, List<string> unconfirmedNodes)
+    {
+        if (!NodeLoss.KeepsQuorumWithoutAnyOthers(set, Node, unconfirmedNodes.Count, Graceful))
+        {
             throw new ConsulPetsException(
-                exception.ErrorId,
-                $"No server runs on '{node}', and your account cannot check whether that node exists.",
+                ErrorId.KubernetesForbidden,
+                $"No server runs on '{unconfirmedNodes[0]}', and your account cannot check whether that node exists. "
+                    + "If the name is mistyped, the node that you mean can be needed for quorum.",
                 "Get the permission to list nodes. Or name the servers that would fail with -Without.",
-                node,
-                exception
+                unconfirmedNodes[0]
             );
         }
     }
@@ -139,11 +167,4 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
 
         return [.. Zone.SelectMany(zone => nodesByZone[zone])];
     }
-
-    private static string[] GetServersOnNodes(string[] nodes, PetSetObservation observation) =>
-        [
-            .. observation
-                .PodsWithNeighbors.Where(pod => nodes.Contains(pod.Node, StringComparer.OrdinalIgnoreCase))
-                .Select(static pod => pod.Name),
-        ];
 }

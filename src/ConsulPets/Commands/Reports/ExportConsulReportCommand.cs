@@ -27,6 +27,8 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
 
     protected override object? ErrorTarget => PetSet;
 
+    private protected override bool ChangesCluster => false;
+
     protected override Task ProcessAsync() => CheckAsync(PetSet, Path);
 
     protected override async Task EndAsync()

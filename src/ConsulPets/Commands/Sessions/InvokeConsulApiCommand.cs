@@ -60,6 +60,8 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
     private protected override ConsulPet? PipedServer => InputObject;
 
+    private protected override bool ChangesCluster => request.IsWrite;
+
     private bool HasWildcards => PetSet is not null && WildcardPattern.ContainsWildcardCharacters(PetSet.Name);
 
     private protected override void Validate()
@@ -216,7 +218,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             return true;
         }
 
-        if (request.ChangesSet || Resolver.DefaultToSession(PetSet) is null)
+        if (request.ChangesSet || Resolver.DefaultToSession(PetSet) is null || ContextSwitch is not null)
         {
             return false;
         }

@@ -36,6 +36,8 @@ public sealed class SaveConsulSnapshotCommand : ClusterCmdlet
 
     protected override object? ErrorTarget => (object?)Backup ?? PetSet;
 
+    private protected override bool ChangesCluster => false;
+
     protected override async Task ProcessAsync()
     {
         // Restore-ConsulSnapshot takes the file first. With one argument, the default pet set applies.

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Text.Json.Nodes;
 
 namespace ConsulPets.Hosting;
 
@@ -22,13 +23,11 @@ internal static class ServerConfigParameter
             ),
             _ => ManifestInput.Read(value, "ServerConfig"),
         };
-        if (path is null)
-        {
-            return ServerConfigText.Parse(text!).ToJsonString();
-        }
-
-        string fullPath = await cmdlet.ResolvePathAsync(path);
-        return (await ServerConfigText.ReadAsync(fullPath, cmdlet.StopToken)).ToJsonString();
+        JsonObject settings = path is null
+            ? ServerConfigText.Parse(text!)
+            : await ServerConfigText.ReadAsync(await cmdlet.ResolvePathAsync(path), cmdlet.StopToken);
+        ServerConfigKeys.Normalize(settings);
+        return settings.ToJsonString();
     }
 
     private static bool IsInlineConfig(string value) =>
