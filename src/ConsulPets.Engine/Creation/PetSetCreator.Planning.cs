@@ -22,7 +22,8 @@ internal sealed partial class PetSetCreator
         CancellationToken cancellationToken
     )
     {
-        PetSetManifest.Check(specification);
+        // The command has checked the names of the settings, because that can need a Pod.
+        PetSetManifest.Check(specification, areNamesAccepted: true);
         PetSetManifest.CheckReservedSettings(specification);
         return PlanAsync(specification, parameters, null, options, cancellationToken);
     }

@@ -67,5 +67,9 @@ public sealed class ConsulKeyLineDifference : ConsulKeyDifference
         : base(difference, location) => Lines = difference.Lines;
 
     /// <summary>The lines that an import removes (-) and adds (+), without the secrets that were recognized.</summary>
-    public IReadOnlyList<string> Lines { get; }
+    public IReadOnlyList<string> Lines
+    {
+        get;
+        private init => field = new ResultList<string>(value);
+    }
 }

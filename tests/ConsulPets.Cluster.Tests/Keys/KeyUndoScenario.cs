@@ -150,7 +150,7 @@ public sealed class KeyUndoScenario
         shell.Host.Answer = 0;
         shell.Host.OnQuestion = () => ns.Api.PutKey("consul-0", "k/xy");
         Assert.Matches("'k/xy'", $"{Assert.Single(shell.Run("Remove-ConsulKey 'k/x ' @kube -Confirm").Errors)}");
-        Assert.Equal(7, ns.Api.Keys("consul-0", "k/").Count());
+        Assert.Equal(7, ns.Api.Keys("consul-0", "k/").Length);
 
         shell.Ok("Get-ConsulKey k/* @kube | Where-Object Key -ne k/keep | Remove-ConsulKey");
         Assert.Equal(["k/keep"], ns.Api.Keys("consul-0", "k/"));
