@@ -86,11 +86,11 @@ public sealed class KeyUndoScenario
         shell.Ok("'k/password' | Set-ConsulKey -Value hunter2 @kube; Set-ConsulKey k/old gone @kube");
         const string Compare = "Compare-ConsulKey $file -Prefix k @kube";
 
-        Assert.DoesNotMatch("port:|gone", shell.Show($"{Compare} | Format-List *"));
+        Assert.DoesNotMatch("port:|gone", shell.Show($"{Compare}; ({Compare}).Lines"));
         string screen = shell.Show($"{Compare} -Detailed");
 
         Assert.Matches(@"(?s)k/data.*- port: 80\s+\+ port: 81.*k/old.*- gone.*k/password", screen);
-        Assert.DoesNotMatch("hunter|same", screen + shell.Show($"{Compare} -Detailed | Format-List *"));
+        Assert.DoesNotMatch("hunter|same", screen + shell.Show($"({Compare} -Detailed).Lines"));
     }
 
     [Scenario(ClusterKind.Sandbox)]

@@ -460,6 +460,40 @@ public sealed class KeyEditCommandTests : FakeShellTest
         Assert.Equal("Added: shop/a//b", $"{Assert.Single(result.Output)}");
     }
 
+    [Fact]
+    public void Key_that_a_client_creates_while_a_rejected_name_is_deleted_is_written_again()
+    {
+        Shell.Ok("Set-ConsulKey 'a ' x -Force @kube");
+        Server.On("PUT", ".*/v1/txn", call =>
+        {
+            JsonNode[] operations = GetOperations(call);
+            if (operations.Any(static operation => $"{operation["Key"]}".EndsWith(' ')))
+            {
+                return call.TextAsync(400, "Invalid key in transaction: invalid key name");
+            }
+
+            if ($"{operations[0]["Verb"]}" != "get-tree")
+            {
+                return AnswerAsync(call);
+            }
+
+            JsonNode key = store["a "];
+            if ($"{operations[^1]["Verb"]}" != "delete-tree")
+            {
+                return call.AnswerAsync(200, $$"""{ "Results": [{ "KV": {{key}} }] }""");
+            }
+
+            store.Clear();
+            JsonNode newKey = key.DeepClone();
+            newKey["Key"] = "ab";
+            return call.AnswerAsync(200, $$"""{ "Results": [{ "KV": {{key}} }, { "KV": {{newKey}} }] }""");
+        });
+
+        Shell.Ok("Remove-ConsulKey 'a ' @kube -Confirm:$false");
+
+        Assert.Equal(["ab"], store.Keys);
+    }
+
     private static JsonNode[] GetOperations(FakeCall call) =>
         [.. JsonNode.Parse(call.Request.Body)!.AsArray().Select(static operation => operation!["KV"]!)];
 
