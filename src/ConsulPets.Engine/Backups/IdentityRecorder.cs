@@ -63,6 +63,14 @@ internal sealed class IdentityRecorder(ClusterConnection cluster, string namespa
             return true;
         }
 
+        // An interrupted command has created the StatefulSet again, and its next run makes the record valid.
+        bool hasOtherRecord = statefulSet.Annotations().ContainsKey(DataIdentity.AnnotationName);
+        var copy = new StatefulSetCopy(cluster, namespaceName, setName);
+        if (hasOtherRecord && await copy.FindAsync(cancellationToken) is not null)
+        {
+            return true;
+        }
+
         var annotations = new JsonObject
         {
             [DataIdentity.AnnotationName] = DataIdentity.Format(identity, workload.Uid),

@@ -76,6 +76,7 @@ internal sealed partial class PetSetCreator(ClusterConnection cluster)
                 createdSet.Image,
                 cancellationToken
             );
+            await new VolumeRecords(cluster, createdSet).AdoptAsync(cancellationToken);
         }
 
         if (plan.IsChanged)

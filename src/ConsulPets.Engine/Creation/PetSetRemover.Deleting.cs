@@ -37,6 +37,7 @@ internal sealed partial class PetSetRemover
         if (plan is { PurgesVolumes: false, Workload: { } workload })
         {
             await new VolumeImages(cluster, namespaceName, name).RecordAsync(workload, cancellationToken);
+            await new VolumeRecords(cluster, workload).SaveAsync(cancellationToken);
         }
 
         if (plan is { PurgesVolumes: false, Observation: { } observation })

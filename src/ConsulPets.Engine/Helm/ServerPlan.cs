@@ -106,6 +106,7 @@ internal sealed record ServerPlan(
                 notes.AddRange(["How:", .. methods.Select(static method => $"- {method}")]);
             }
 
+            notes.Add(AddsGuard ? StartGuardRules.DescribeFallback(Rehearsal.View) : null);
             if (OutdatedServers is [var server, ..])
             {
                 notes.Add($"If {server.Image} rejects the new settings, the servers get {Image} before Helm runs.");

@@ -43,6 +43,12 @@ internal sealed class RejectedKeys(DataSource source)
                 return new RejectedKey(obstacle);
             }
 
+            // One response has the values of all these keys.
+            if (names.Length > KeyEntry.MaxTransactionOperations)
+            {
+                return new RejectedKey($"Too many other keys start with '{new KeyEntry(prefix, [])}'.");
+            }
+
             KeyEntry[] keys = await source.Agent.ReadTreeAsync(prefix, source.Scope, cancellationToken);
             return new RejectedKey(Obstacle: null, prefix, Array.Find(keys, key => key.Name == name));
         }
@@ -71,7 +77,10 @@ internal sealed class RejectedKeys(DataSource source)
         KeyEntry[] deletedKeys = await source.Agent.DeleteTreeAsync(prefix, source.Scope, CancellationToken.None);
         foreach (KeyEntry key in deletedKeys.Where(key => !selectedNames.Contains(key.Name)))
         {
-            await source.Agent.WriteKeysAsync([key with { Index = 0 }], source.Scope, CancellationToken.None);
+            await new LiveKeyTarget(source).SendAsync(
+                (agent, scope) => agent.WriteKeysAsync([key with { Index = 0 }], scope, CancellationToken.None),
+                CancellationToken.None
+            );
         }
 
         return null;

@@ -38,6 +38,24 @@ internal sealed class StatefulSetCopyWriter(ClusterConnection cluster, string na
             ?? throw PetSetObserver.CreateNotFoundError(namespaceName, setName);
         var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, setName);
         await writer.CreateWithoutRolloutAsync(manifest, cancellationToken);
+        await MoveIdentityAsync(cancellationToken);
+    }
+
+    /// <summary>Makes the record of the data valid for the new StatefulSet, which has another UID.</summary>
+    public async Task MoveIdentityAsync(CancellationToken cancellationToken)
+    {
+        JsonObject? savedSet = await Copy.FindAsync(cancellationToken);
+        if ((string?)savedSet?["metadata"]!["annotations"]?[DataIdentity.AnnotationName] is not { } savedRecord)
+        {
+            return;
+        }
+
+        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, setName, cancellationToken);
+        if (workload.RecordedIdentity is null)
+        {
+            string record = DataIdentity.Move(savedRecord, workload.Uid);
+            await cluster.AnnotateAsync(workload, new() { [DataIdentity.AnnotationName] = record }, cancellationToken);
+        }
     }
 
     public Task DeleteAsync(CancellationToken cancellationToken) =>

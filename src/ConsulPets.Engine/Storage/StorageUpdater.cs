@@ -93,7 +93,7 @@ internal sealed class StorageUpdater(
             case StorageStep.DeleteCopy when !await TryRestoreFieldOwnersAsync(cancellationToken):
                 return StepResult.Wait("checking the set again because it changed");
             case StorageStep.DeleteCopy:
-                await RestoreIdentityAsync(cancellationToken);
+                await copyWriter.MoveIdentityAsync(cancellationToken);
                 await copyWriter.DeleteAsync(cancellationToken);
                 break;
             case StorageStep.ExpandVolume:
@@ -205,22 +205,6 @@ internal sealed class StorageUpdater(
         JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
         JsonObject patch = new FieldOwners(liveSet).CreatePatch(owners);
         return await new WorkloadWriter(Cluster, Workload).PatchWithoutRolloutAsync(patch, cancellationToken);
-    }
-
-    // The record names the UID of its StatefulSet, and the new one has another UID.
-    private async Task RestoreIdentityAsync(CancellationToken cancellationToken)
-    {
-        JsonElement liveSet = await Cluster.GetAsync(Workload, cancellationToken);
-        JsonObject? savedSet = await copyWriter.Copy.FindAsync(cancellationToken);
-        string? savedRecord = (string?)savedSet?["metadata"]!["annotations"]?[DataIdentity.AnnotationName];
-        string? liveRecord = liveSet.Annotations().GetValueOrDefault(DataIdentity.AnnotationName);
-        if (savedRecord is null || savedRecord != liveRecord)
-        {
-            return;
-        }
-
-        string record = DataIdentity.Move(savedRecord, liveSet.Uid());
-        await Cluster.AnnotateAsync(Workload, new() { [DataIdentity.AnnotationName] = record }, cancellationToken);
     }
 
     private async Task<(JsonElement Claim, int Ordinal)[]> ListClaimsAsync(

@@ -69,8 +69,7 @@ internal sealed class KeyEditReport(string target, KeyEditKind kind)
     };
 
     private const string RejectedDeletionAction =
-        "Leave the key, which no client can read by its name. Or export the keys that start like it, "
-        + "delete all of them in one command, and import the export.";
+        "Leave the key, which no client can read by its name. Or delete it when the other keys are gone.";
 
     private readonly Dictionary<string, KeyState> states = [];
     private readonly Dictionary<string, string> explanations = [];

@@ -59,7 +59,7 @@ internal static class KeyLines
         List<string> newSecrets = [];
         List<string> lines = CompareLines(ReadLines(oldValue, oldSecrets), ReadLines(newValue, newSecrets));
         bool bothHaveSecrets = oldSecrets.Count > 0 && newSecrets.Count > 0;
-        if (bothHaveSecrets && !oldSecrets.SequenceEqual(newSecrets))
+        if ((bothHaveSecrets || lines.Count == 0) && !oldSecrets.SequenceEqual(newSecrets))
         {
             lines.Add("(hidden text differs)");
         }

@@ -27,7 +27,9 @@ internal static class StartGuardRules
         }
 
         bool canHaveMeshData = data.HasMeshData || data.SkipReason is not null;
-        bool restartsOnlyServer = view.IsOnlyServer && canHaveMeshData && plan.RestartsInPlace.Count > 0;
+        bool survivesNewPod = view.Pods.All(static pod => pod.KeepsData);
+        bool restartsOnlyServer =
+            view.IsOnlyServer && canHaveMeshData && survivesNewPod && plan.RestartsInPlace.Count > 0;
         return restartsOnlyServer || plan.NewPods.Count == view.Workload.Replicas;
     }
 
@@ -105,6 +107,15 @@ internal static class StartGuardRules
         operation.Kind == OperationKind.Reset
         || operation.RequestsFewerThan(workload.Replicas)
         || workload.ClaimTemplates.Count == 0;
+
+    /// <summary>Returns what runs instead of a plan with a guard that the user has not asked for.</summary>
+    public static string DescribeFallback(OperationView viewWithoutGuard)
+    {
+        const string Fallback = "Unless a Pod shows that the image runs the guard, the update continues without it.";
+        return CanChangeWithoutExtraRestart(viewWithoutGuard)
+            ? Fallback
+            : $"{Fallback} The server then takes a snapshot, which makes dropped writes permanent, and restarts.";
+    }
 
     public static bool RunsScripts(ServerSetup setup) =>
         setup.Values.Any(static setting => ServerStart.RunsScripts($"{setting.Key.Name}={setting.Value}"));

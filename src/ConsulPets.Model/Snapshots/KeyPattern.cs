@@ -24,10 +24,11 @@ internal sealed partial class KeyPattern(string text)
         );
 
     /// <summary>
-    /// Whether the pattern names a folder, or all keys with a prefix. A leading slash is a likely mistake.
+    /// Whether the pattern names a folder, or all keys with a prefix. An empty segment is a likely mistake.
     /// </summary>
     public bool IsWholePrefix =>
-        !text.StartsWith('/') && (HasWildcard ? text == $"{Escape(Prefix)}*" : text.EndsWith('/'));
+        !$"/{text}".Contains("//", StringComparison.Ordinal)
+        && (HasWildcard ? text == $"{Escape(Prefix)}*" : text.EndsWith('/'));
 
     /// <summary>Returns the pattern that matches only this name.</summary>
     public static string Escape(string name) =>

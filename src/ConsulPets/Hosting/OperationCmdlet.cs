@@ -77,6 +77,11 @@ public abstract class OperationCmdlet : ChangeCmdlet
             : string.Empty;
         string description = TableText.FormatPlan(CreateHeadline(rollout, terms), plan.Steps) + backups;
         string[] risks = [.. effect.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
+        if (rollout.WithoutGuard is { } fallback)
+        {
+            AddPlanNote(StartGuardRules.DescribeFallback(fallback.View));
+        }
+
         if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
         {
             return;

@@ -82,6 +82,22 @@ public sealed class LostDataScenario(ITestOutputHelper output)
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Loss_stays_after_a_removal_and_an_adoption_of_the_volumes(ClusterKind cluster)
+    {
+        const string Parameters = $"-Replicas 1 {NoLossScenario.WithMesh}";
+        using var ns = new TestNamespace(cluster, "adoptedloss");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", Parameters);
+        EmptyFolders(ns, shell);
+
+        shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image {ns.Cluster.ConsulImage} {Parameters} -AdoptVolumes -Wait");
+
+        shell.AcceptData(FindLoss(shell));
+        shell.AssertNoLoss();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Pinned_cluster_ID_is_not_recorded(ClusterKind cluster)
     {
         const string Mesh = "enabled = $true; ca_config = @{ cluster_id = '11111111-2222-3333-4444-555555555555' }";

@@ -107,6 +107,11 @@ public sealed class KeyUndoScenario
         }
 
         Assert.Equal("KeyNotFound", shell.Run($"Export-ConsulKey /* '{export}' -Force @kube").ErrorId);
+
+        shell.Ok($"Set-ConsulKey a 1 @kube; Export-ConsulKey * '{export}' -Force @kube; Remove-ConsulKey a @kube");
+        string lastGoodExport = File.ReadAllText(export);
+        Assert.Equal("KeyNotFound", shell.Run($"Export-ConsulKey * '{export}' -Force @kube").ErrorId);
+        Assert.Equal(lastGoodExport, File.ReadAllText(export));
     }
 
     [Scenario(ClusterKind.Sandbox)]

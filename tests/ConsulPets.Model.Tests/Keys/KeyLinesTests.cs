@@ -14,6 +14,7 @@ public sealed class KeyLinesTests
     [InlineData("a\r\nb", "a\nb\n", "(only line breaks or invisible characters differ)")]
     [InlineData("a", "\0", "(the value is binary)")]
     [InlineData("password: hunter2\na", "password: hunter3\nb", "- a|+ b|(hidden text differs)")]
+    [InlineData("password=hunter2", "password=[hidden]", "(hidden text differs)")]
     [InlineData(null, "-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----", "+ [hidden]")]
     public void Lines_that_differ_are_shown_without_secrets(string? oldValue, string? newValue, string expected) =>
         Assert.Equal(expected.Split('|'), Compare("shop/data", oldValue, newValue));

@@ -140,6 +140,29 @@ public sealed class DataLossTests
         Assert.Null(DataIdentity.FindRecordable(Recorded(FirstClaims, "earlier"), history));
     }
 
+    [Fact]
+    public void Undated_identity_is_not_recorded_while_a_backup_or_the_claims_can_still_show_a_loss()
+    {
+        var history = new DataHistory { Origins = [Since(Yesterday).Origins[0] with { Start = null }] };
+
+        Assert.Equal("domain", DataIdentity.FindRecordable(FirstClaims, history));
+        Assert.Null(DataIdentity.FindRecordable(FirstClaims, history with { Backups = [Backup(Yesterday)] }));
+        Assert.Null(DataIdentity.FindRecordable(ReplacedClaims, history));
+    }
+
+    [Fact]
+    public void Acceptance_records_no_identity_that_other_servers_can_have() =>
+        Assert.Null(DataLoss.Find(NewClaims, Since(Yesterday, isOwn: null))!.Identity);
+
+    [Fact]
+    public void Restore_keeps_a_record_if_no_server_reports_the_identity()
+    {
+        PetSetObservation set = Recorded(FirstClaims, "earlier")
+            .Workload(static workload => workload with { RestoredIdentity = "restored" });
+
+        Assert.Equal("restored", DataIdentity.FindAfterRestore(set, new DataHistory()));
+    }
+
     [Theory]
     [InlineData("PrimaryDatacenter", "dc1", true)]
     [InlineData("PrimaryDatacenter", "", true)]
@@ -246,11 +269,14 @@ public sealed class DataLossTests
     }
 
     [Fact]
-    public void Backup_of_the_same_claims_counts_after_the_StatefulSet_was_created_again()
+    public void Backup_shows_a_loss_from_before_the_StatefulSet_but_is_not_suggested()
     {
         PetSetObservation set = FirstClaims.Workload(static workload => workload with { Created = Given.Now });
 
-        Assert.NotNull(DataLoss.Find(set, Since(Yesterday) with { Backups = [Backup(Created.AddDays(1))] }));
+        DataLoss? loss = DataLoss.Find(set, Since(Yesterday) with { Backups = [Backup(Created.AddDays(1))] });
+
+        Assert.NotNull(loss);
+        Assert.Null(loss.LastBackup);
     }
 
     [Fact]

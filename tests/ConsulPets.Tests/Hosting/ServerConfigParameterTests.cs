@@ -212,6 +212,22 @@ public sealed class ServerConfigParameterTests : FakeShellTest
         Assert.Matches("'log_level'.*create Pods", result.Errors[0].ErrorDetails.RecommendedAction);
     }
 
+    [Fact]
+    public void Trial_of_a_misspelled_name_does_not_show_its_value()
+    {
+        string pod = string.Empty;
+        Server.On("POST", ".*/pods", call =>
+        {
+            pod = call.Json().ToJsonString();
+            return call.StatusAsync(403, "Forbidden", "pods is forbidden");
+        });
+
+        Shell.Run("New-ConsulPetSet other -ServerConfig @{ acl = @{ token = @{ agent = 'hunter2' } } } @kube");
+
+        Assert.Matches("acl.*token", pod);
+        Assert.DoesNotContain("hunter2", pod, StringComparison.Ordinal);
+    }
+
     private void AnswerTrial(string output) => Server.On("POST", ".*/pods", call =>
         {
             JsonObject pod = call.Json();

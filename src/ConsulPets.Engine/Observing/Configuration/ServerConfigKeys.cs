@@ -6,7 +6,11 @@ namespace ConsulPets.Engine.Observing;
 /// <param name="Text">The problem, without the value of the setting.</param>
 /// <param name="Correction">Null for an unknown key that resembles no other.</param>
 /// <param name="UnknownKey">The name, if the list lacks it. Null for an invalid value.</param>
-internal sealed record SettingProblem(string Text, string? Correction, string? UnknownKey = null);
+internal sealed record SettingProblem(string Text, string? Correction, string? UnknownKey = null)
+{
+    /// <summary>The path of the block that has the unknown key, with a final period.</summary>
+    public string Section { get; init; } = string.Empty;
+}
 
 /// <summary>
 /// The keys of Consul's configuration file, and their types. Each release of Consul can add keys, so the list decides
@@ -67,7 +71,8 @@ internal static class ServerConfigKeys
     {
         if (Find(section, key) is not { } setting)
         {
-            return [new($"the unknown setting '{section}{key}'", FindCorrection(section, key.ToLowerInvariant()), key)];
+            string? correction = FindCorrection(section, key.ToLowerInvariant());
+            return [new($"the unknown setting '{section}{key}'", correction, key) { Section = section }];
         }
 
         // Consul reads a list with one item as that item, because HCL writes blocks this way.

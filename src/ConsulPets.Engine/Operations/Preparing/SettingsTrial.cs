@@ -35,7 +35,7 @@ internal sealed class SettingsTrial(ClusterConnection cluster, string settings)
             owner: null,
             JsonSerializer.SerializeToElement(template),
             newSet.Image,
-            settings
+            FormatUnknownNames()
         );
         return await RunAsync(pod, cancellationToken);
     }
@@ -54,7 +54,7 @@ internal sealed class SettingsTrial(ClusterConnection cluster, string settings)
             HelperPod.CreateOwnerReference(workload),
             workloadJson.Template(),
             image,
-            settings
+            FormatUnknownNames()
         );
         return await RunAsync(pod, cancellationToken);
     }
@@ -79,6 +79,24 @@ internal sealed class SettingsTrial(ClusterConnection cluster, string settings)
         return true;
     }
 
+    // A misspelled name can have a secret as its value, and everyone who can list Pods reads their variables.
+    private string FormatUnknownNames()
+    {
+        var root = new JsonObject();
+        foreach (SettingProblem setting in unknownSettings)
+        {
+            JsonNode block = root;
+            foreach (string name in setting.Section.Split('.', StringSplitOptions.RemoveEmptyEntries))
+            {
+                block = block[name] ??= new JsonObject();
+            }
+
+            block[setting.UnknownKey!] = null;
+        }
+
+        return root.ToJsonString();
+    }
+
     private ConsulPetsException CreateError(string version, string complaint)
     {
         SettingProblem? setting = Array.Find(unknownSettings, setting =>
@@ -97,7 +115,11 @@ internal sealed class SettingsTrial(ClusterConnection cluster, string settings)
     // The command holds no Lease yet, so a Pod with the same name must have the same result.
     private string GetPodName(string set, string image)
     {
-        string hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{image} {settings}")), 0, 4);
+        string hash = Convert.ToHexString(
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{image} {FormatUnknownNames()}")),
+            0,
+            4
+        );
         return $"{set}-settings-{hash.ToLowerInvariant()}";
     }
 }

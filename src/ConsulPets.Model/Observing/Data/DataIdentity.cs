@@ -47,14 +47,25 @@ internal static class DataIdentity
     /// </summary>
     public static string? FindRecordable(PetSetObservation set, DataHistory history)
     {
-        bool canHideLoss = history.LacksEvidence || DataLoss.Find(set, history) is not null;
+        // If nothing dates the data, only the next backup Job or the first election can show a loss.
+        bool canBeUnnoticed =
+            history.Start is null && (history.Backups.Count > 0 || DataLoss.HasOnlyLaterClaims(set, history));
+        bool canHideLoss = history.LacksEvidence || canBeUnnoticed || DataLoss.Find(set, history) is not null;
         return NeedsRecord(set.Workload) && IsKnownToBeOwn(history) && !canHideLoss ? Find(set, history) : null;
     }
 
     /// <summary>Returns the identity that a restore records at its end. Null if the set must have no record.</summary>
     public static string? FindAfterRestore(PetSetObservation set, DataHistory history)
     {
-        // The restored data can reject the token, but it does not change the settings.
+        // A server can still report the previous data, or nothing.
+        bool isRecorded = set.Workload.RecordedIdentity is not null;
+        return FindOwn(set, history) ?? (isRecorded ? set.Workload.RestoredIdentity : null);
+    }
+
+    /// <summary>Returns the identity only if it is known to be the set's own, so that it may be recorded.</summary>
+    public static string? FindOwn(PetSetObservation set, DataHistory history)
+    {
+        // Other data can reject the token, but it does not change the settings.
         bool isOwn = set.Workload.RecordedIdentity is not null || IsKnownToBeOwn(history);
         return isOwn ? Find(set, history) : null;
     }

@@ -78,9 +78,16 @@ internal sealed record DataLoss(DateTimeOffset? Time)
         DatedBackup[] earlierBackups = [.. backups.Where(backup => backup.Time < time)];
         bool hadData = isCompared || earlierBackups.Length > 0;
         bool isRenamed = workload.AcceptedLoss is null && !hadData;
+
+        // The acceptance of a loss goes with its StatefulSet, so the user can have built on this data for months.
+        if (!isCompared && time < workload.Created - SameMoment)
+        {
+            earlierBackups = [];
+        }
+
         return new DataLoss(time)
         {
-            Identity = identity,
+            Identity = DataIdentity.FindOwn(set, history),
             FormerClaims = isRenamed ? [.. history.FormerClaims.Select(static claim => claim.Name)] : [],
             LastBackup = FindLastBackup(earlierBackups, workload),
             HasEarlierBackup = earlierBackups.Length > 0,

@@ -73,8 +73,11 @@ public sealed partial class NewConsulPetSetCommand
         PetSetSpecification specification
     )
     {
+        // The trial runs a Pod, so the other refusals and the question about the context come first.
+        PetSetManifest.Check(specification, areNamesAccepted: true);
         bool areNamesAccepted =
             specification.ServerConfigJson is { } settings
+            && ContextSwitch is null
             && !await OnPipelineThreadAsync(IsWhatIf)
             && await new SettingsTrial(WithProgress(cluster, "Validating the settings"), settings).RunAsync(
                 specification,

@@ -11,6 +11,9 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(void))]
 public sealed class ExportConsulKeyCommand : KeyCmdlet
 {
+    // Two brackets, with line breaks or a byte order mark.
+    private const int EmptyExportBytes = 10;
+
     [Parameter(Position = 0)]
     [Alias("Name")]
     [ValidateNotNullOrEmpty]
@@ -47,12 +50,18 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
         string action = $"Export the keys {selection} of {source.Name} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            int count = await KeyExport.WriteAsync(path, Force, ReadKeysAsync(source, patterns));
+            // After a loss of data, an empty export must not replace the last good one.
+            bool canBeEmpty = !Stale && new FileInfo(path) is not { Exists: true, Length: > EmptyExportBytes };
+            int count = await KeyExport.WriteAsync(path, Force, ReadKeysAsync(source, patterns, canBeEmpty));
             await InformAsync($"Exported {Phrases.Count(count, "key")} ({selection}) of {source.Name} to '{path}'.");
         }
     }
 
-    private async IAsyncEnumerable<KeyEntry> ReadKeysAsync(DataSource source, List<KeyPattern> patterns)
+    private async IAsyncEnumerable<KeyEntry> ReadKeysAsync(
+        DataSource source,
+        List<KeyPattern> patterns,
+        bool canBeEmpty
+    )
     {
         var reader = new KeyReader(source);
         HashSet<string> exportedNames = [];
@@ -68,7 +77,7 @@ public sealed class ExportConsulKeyCommand : KeyCmdlet
                 }
             }
 
-            if (!hasMatch && !pattern.IsWholePrefix)
+            if (!hasMatch && !(canBeEmpty && pattern.IsWholePrefix))
             {
                 throw CreateNotFoundError(pattern, source);
             }

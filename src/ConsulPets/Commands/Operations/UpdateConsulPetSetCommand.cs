@@ -198,8 +198,12 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     private async Task CheckServerConfigAsync(ClusterConnection cluster, ObservedWorkload workload, string json)
     {
         string image = Image ?? workload.Image;
+
+        // The trial runs a Pod, so the other refusals and the question about the context come first.
+        ServerConfiguration.Check(json, image, areNamesAccepted: true);
         bool areNamesAccepted =
-            !await OnPipelineThreadAsync(IsWhatIf)
+            ContextSwitch is null
+            && !await OnPipelineThreadAsync(IsWhatIf)
             && await new SettingsTrial(WithProgress(cluster, "Validating the settings"), json).RunAsync(
                 workload,
                 image,
