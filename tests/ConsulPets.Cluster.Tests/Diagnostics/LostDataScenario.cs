@@ -84,14 +84,14 @@ public sealed class LostDataScenario(ITestOutputHelper output)
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Loss_stays_after_a_removal_and_an_adoption_of_the_volumes(ClusterKind cluster)
     {
-        const string Parameters = $"-Replicas 1 {NoLossScenario.WithMesh}";
+        string parameters = $"-Replicas 1 {NoLossScenario.WithMesh}";
         using var ns = new TestNamespace(cluster, "adoptedloss");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", Parameters);
+        shell.Bootstrap("consul", parameters);
         EmptyFolders(ns, shell);
 
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
-        shell.Ok($"New-ConsulPetSet consul @kube -Image {ns.Cluster.ConsulImage} {Parameters} -AdoptVolumes -Wait");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image {ns.Cluster.ConsulImage} {parameters} -AdoptVolumes -Wait");
 
         shell.AcceptData(FindLoss(shell));
         shell.AssertNoLoss();
