@@ -107,7 +107,7 @@ public sealed class OtherServerTests : IAsyncLifetime
         Assert.Contains(
             "and not their own Service 'green'",
             set.Shell.Show(
-                "New-ConsulPetSet green @kube -Insecure -ServerConfig @{ retry_join = @('consul') } -WhatIf"
+                "New-ConsulPetSet green @kube -Insecure -ServerConfig @{ retry_join = @('10.0.0.1') } -WhatIf"
             ),
             StringComparison.Ordinal
         );

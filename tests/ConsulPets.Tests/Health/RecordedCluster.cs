@@ -148,6 +148,7 @@ internal sealed partial class RecordedCluster : IAsyncDisposable
     {
         string request = $"{call.Request.Method} {call.Request.Path}{Uri.UnescapeDataString(call.Request.Query)}";
         request = NodeFilterPattern().Replace(request, string.Empty);
+        request = FindRecordedRequest(request);
         if (recording.Responses.TryGetValue(request, out ApiResponse? response))
         {
             return call.AnswerAsync(response.Status, changedBodies.GetValueOrDefault(request, response.Body));
@@ -156,6 +157,18 @@ internal sealed partial class RecordedCluster : IAsyncDisposable
         return GetEndpoint(request).Length > 0
             ? call.TextAsync(403, "Permission denied")
             : call.StatusAsync(403, "Forbidden", "it is forbidden: User \"reader\" cannot get resource");
+    }
+
+    // Each server has the same data, so it does not matter which one was asked in the recording.
+    private string FindRecordedRequest(string request)
+    {
+        string endpoint = GetEndpoint(request);
+        if (recording.Responses.ContainsKey(request) || endpoint.Length == 0)
+        {
+            return request;
+        }
+
+        return recording.Responses.Keys.FirstOrDefault(other => GetEndpoint(other) == endpoint) ?? request;
     }
 
     [GeneratedRegex("(?<=/proxy/)v1/.*")]

@@ -6,7 +6,9 @@ namespace ConsulPets.Tests.Sessions;
 [Collection(EnvironmentVariables.Collection)]
 public sealed class ContextSwitchTests : FakePortTest, IDisposable
 {
-    private const int No = 2;
+    // The prompt for a plan also offers "Yes to All".
+    private const int No = 1;
+    private const int NoToPlan = 2;
     private const string Write = "Invoke-ConsulApi kv/a -Method Put -Body b";
 
     private EnvironmentVariables variables = null!;
@@ -26,25 +28,25 @@ public sealed class ContextSwitchTests : FakePortTest, IDisposable
         Shell.Set("file", Path.Combine(Server.Folder, "keys.yaml"));
         File.WriteAllText(Path.Combine(Server.Folder, "keys.yaml"), "a: b");
         Shell.Set("ConfirmPreference", "High");
-        Shell.Host.Answer = No;
         File.WriteAllText(Current, "current-context: prod");
     }
 
     public void Dispose() => variables.Dispose();
 
     [Theory]
-    [InlineData("Import-ConsulKey $file")]
+    [InlineData("Import-ConsulKey $file", NoToPlan)]
     [InlineData("Set-ConsulKey a b")]
     [InlineData("Set-ConsulKey a b -PetSet consul")]
-    [InlineData("Set-ConsulKey a b -Confirm")]
+    [InlineData("Set-ConsulKey a b -Confirm", NoToPlan)]
     [InlineData("Set-ConsulAutopilot -MaxTrailingLogs 300")]
     [InlineData(Write)]
-    public void Write_asks_once_and_names_both_clusters(string command)
+    public void Write_asks_once_and_names_both_clusters(string command, int answer = No)
     {
         // After earlier requests, Invoke-ConsulApi knows a server, and sends at once.
         Shell.Ok($"Connect-ConsulPetSet consul; {Write}; {Write}");
         File.WriteAllText(Current, "current-context: dev");
         int earlierWrites = CountWrites();
+        Shell.Host.Answer = answer;
 
         Shell.Ok(command);
 
