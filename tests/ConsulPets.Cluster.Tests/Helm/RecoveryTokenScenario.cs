@@ -27,10 +27,20 @@ public sealed class RecoveryTokenScenario
         // The name of agent_recovery before Consul 1.11, which later versions accept too.
         string settings = $$$$"""{"acl":{"tokens":{"agent_master":"{{{{Guid.NewGuid()}}}}"}}}""";
         kubectl.Run($"create secret generic recovery --from-literal=recovery.json={settings}");
+        Dictionary<string, string> uids = ns.Api.PodUids();
         string upgrade = $"upgrade consul {HelmRelease.Chart} --reuse-values";
         helm.Run($"{upgrade} --set server.extraVolumes[0].name=recovery,server.bootstrapExpect=99");
         kubectl.Run($"delete pod {string.Join(' ', EmptyServers)} --ignore-not-found");
-        WaitForLog(kubectl, "conflicting expect value|attempting bootstrap", EmptyServers);
+
+        // Kubernetes 1.37 replaces all unready Pods at once, so that no empty server meets the old survivor.
+        Wait.Until(
+            () =>
+                ns.ReplacedPods(uids).Contains(Survivor)
+                || EmptyServers.Any(server =>
+                    HasLogged(kubectl, "conflicting expect value|attempting bootstrap", server)
+                ),
+            "no empty server meets the survivor"
+        );
         Assert.DoesNotContain(EmptyServers, server => HasLogged(kubectl, "attempting bootstrap", server));
         kubectl.Run($"delete pod {Survivor}");
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);

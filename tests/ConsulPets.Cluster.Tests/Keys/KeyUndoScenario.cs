@@ -146,7 +146,8 @@ public sealed class KeyUndoScenario
 
         shell.Ok("Update-ConsulPetSet consul -ServerConfig @{ disable_kv_key_validation = $false } -Force @kube");
 
-        Assert.Matches("Consul rejects the name", $"{shell.Run("Get-ConsulKey 'k/x ' @kube").Errors[0]}");
+        ShellResult read = shell.Run($"Get-ConsulKey 'k/x ' -KubeConfig '{ns.KubeConfig}'");
+        Assert.Matches("Consul rejects the name", $"{read.Errors[0]}");
         Assert.Matches("Remove-ConsulKey", shell.Run($"{Import} -Prune").Errors[0].ErrorDetails.RecommendedAction);
         Assert.Matches("'k/ending'", $"{Assert.Single(shell.Run("Remove-ConsulKey 'k/end ' @kube").Errors)}");
         Assert.Matches("'k/a%20c'", $"{Assert.Single(shell.Run("Remove-ConsulKey 'k/a%20b' @kube").Errors)}");

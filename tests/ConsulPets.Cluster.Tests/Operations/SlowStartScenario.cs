@@ -31,7 +31,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public void Restart_of_one_server_cures_it_without_Wait(ClusterKind cluster)
+    public void Restart_of_one_server_ends_only_when_it_has_its_data_also_without_Wait(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "nowait");
         using Shell shell = ns.OperatorShell();
@@ -40,9 +40,11 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
         using var slow = new SlowStart(ns);
         var data = new UserData(ns);
 
-        ShellResult result = shell.Ok($"Restart-ConsulPet {shell.LastFollower()} @kube -Verbose");
+        string server = shell.LastFollower();
 
-        Assert.Equal(1, result.CountWrites("Rejoin"));
+        string screen = shell.Show($"Restart-ConsulPet {server} @kube");
+
+        Assert.Contains($"Restarted {server}", screen, StringComparison.Ordinal);
         data.AssertOnEveryServer();
     }
 

@@ -111,6 +111,25 @@ public sealed class CauseTests
         };
     }
 
+    [Fact]
+    public void Stop_by_the_start_guard_quotes_the_error_also_from_a_busy_log()
+    {
+        const string Start = "2027-01-09T18:14:43.044Z [ERROR] agent.server";
+        const string Query =
+            $"{Start}: Failed to confirm peer status for server (will retry).: server=consul-2 retry_interval=32s "
+            + "error=\"x509: certificate is valid for server.dc1.consul, not server.dc1.corp\"";
+        IEnumerable<string> laterLines = Enumerable.Repeat($"{Start}.rpc: failed to read byte", 20);
+        ObservedContainer ended = Container() with { End = Container().End! with { Code = 137 } };
+
+        Cause? cause = Given
+            .Healthy()
+            .Crashing("consul-1", ended)
+            .Pod("consul-1", static pod => pod with { HasStartGuard = true })
+            .CauseOf(Log("consul-1", string.Join('\n', laterLines.Prepend(Query))));
+
+        Assert.Matches("start guard.*not server.dc1.corp", cause!.Detail);
+    }
+
     [Theory]
     [InlineData(137, "Synced node info", "consul-1 was killed from outside (SIGKILL, exit code 137).")]
     [InlineData(1, "Graceful shutdown disabled. Exiting", "consul-1 was stopped from outside by a signal.")]

@@ -110,12 +110,13 @@ internal static partial class ContainerCauses
 
             problem = FormattableString.Invariant($"{verb} with code {exitCode}.{reason}");
         }
-        else if (pod.HasStartGuard && exitCode == 137 && lines.TakeLast(10).Any(IsUnansweredPeerQuery))
+        else if (pod.HasStartGuard && exitCode == 137 && lines.LastOrDefault(IsLastPeerQuery) is { } query)
         {
             problem =
                 "started empty, and could not ask another server for its data. "
-                + "The start guard stops such a server, so that it starts no new cluster.";
-            remedy = "Let the servers reach each other's RPC port. Kubernetes restarts them within five minutes.";
+                + "The start guard stops such a server, so that it starts no new cluster. "
+                + $"The question failed with: {LogTail.Quote(query.Text.Split("error=")[^1].Trim('"'))}";
+            remedy = "Correct that error of the RPC port. Kubernetes restarts the servers within five minutes.";
         }
         else
         {
@@ -177,8 +178,10 @@ internal static partial class ContainerCauses
         );
     }
 
-    private static bool IsUnansweredPeerQuery(LogLine line) =>
-        line.Text.Contains("Failed to confirm peer status", StringComparison.Ordinal);
+    // The start guard waits for this line. A busy server writes many more before the guard has stopped it.
+    private static bool IsLastPeerQuery(LogLine line) =>
+        line.Text.Contains("Failed to confirm peer status", StringComparison.Ordinal)
+        && line.Text.Contains("32s", StringComparison.Ordinal);
 
     // No error in the log explains a signal. Consul catches those that it can, and then exits with 0 or 1.
     private static string? DescribeSignal(int exitCode, IReadOnlyList<LogLine> lines)
