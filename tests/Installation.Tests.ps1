@@ -211,9 +211,9 @@ Describe 'Installation' {
             $output | Should -Match '(?m)^Windows: True, module in C:.+Documents.+, 3 voters with hashicorp/consul:[0-9.]+-b$'
         }
 
-        It 'serves only the own user through the local port of an open set' {
-            $output | Should -Match '(?m)^own user: hello$'
-            $output | Should -Match '(?m)^unknown user: .+another user'
+        It 'serves an unknown user through the local port of an open set only with the switch' {
+            $output | Should -Match '(?m)^allows others False: .+another user'
+            $output | Should -Match '(?m)^allows others True: hello$'
         }
 
         It 'saves a snapshot that has the keys' {

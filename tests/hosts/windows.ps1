@@ -9,14 +9,12 @@ $set = Get-ConsulPetSet consul
 $snapshot = Save-ConsulSnapshot consul -Path consul.snap
 "keys: $(($snapshot | Get-ConsulSnapshotKey).Key)"
 
-$address = (Connect-ConsulPetSet consul -LocalPort 0).LocalAddress
-"own user: $(Invoke-RestMethod "$address/v1/kv/greeting?raw" -NoProxy)"
-# Wine knows no Windows process for a Linux program.
-$answer = "$PWD\answer"
-Start-Process Z:\usr\bin\curl -ArgumentList '-s', '--noproxy', '*', '-o', 'answer', "$address/v1/kv/greeting?raw"
-for ($attempt = 0; -not (Get-Item $answer -ErrorAction Ignore).Length -and $attempt -lt 300; $attempt++) { Start-Sleep -Milliseconds 100 }
-"unknown user: $(Get-Content $answer)"
-Disconnect-ConsulPetSet
+# Wine reports no process for a connection.
+foreach ($allowsOthers in $false, $true) {
+    $address = (Connect-ConsulPetSet consul -LocalPort 0 -AllowOtherUsers:$allowsOthers).LocalAddress
+    "allows others $allowsOthers`: $(Invoke-RestMethod "$address/v1/kv/greeting?raw" -NoProxy -SkipHttpErrorCheck)"
+    Disconnect-ConsulPetSet
+}
 
 $null = Save-ConsulDiagnostic consul -Path diagnostic.zip
 $null = Export-ConsulPetSet consul -Path windows.yaml

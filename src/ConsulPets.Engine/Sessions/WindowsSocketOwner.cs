@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -18,45 +19,53 @@ internal static class WindowsSocketOwner
     // The table can grow between the question for its size and the read.
     private const int ReadAttempts = 10;
 
+    // MIB_TCPROW_OWNER_PID and MIB_TCP6ROW_OWNER_PID. A client with an IPv6 socket can connect to 127.0.0.1 too.
+    private static readonly RowLayout[] Layouts =
+    [
+        new(AddressFamily.InterNetwork, Size: 24, AddressSize: 4, Local: (4, 8), Remote: (12, 16)),
+        new(AddressFamily.InterNetworkV6, Size: 56, AddressSize: 16, Local: (0, 20), Remote: (24, 44)),
+    ];
+
     /// <summary>Returns true unless the client is known to run with the account of this process.</summary>
     public static bool IsOtherUser(IPEndPoint server, IPEndPoint client)
     {
-        Connection connection = Array.Find(ReadConnections(), entry =>
-            client.Equals(entry.Local) && server.Equals(entry.Remote)
-        );
-        using SafeProcessHandle process = OpenProcess(QueryLimitedInformation, false, connection.ProcessId);
+        Connection? connection = Layouts
+            .SelectMany(ReadConnections)
+            .FirstOrDefault(entry => client.Equals(entry.Local) && server.Equals(entry.Remote));
+        return connection is null || !HasOwnAccount(connection.ProcessId);
+    }
+
+    private static bool HasOwnAccount(int processId)
+    {
+        using SafeProcessHandle process = OpenProcess(QueryLimitedInformation, false, processId);
         if (process.IsInvalid || !OpenProcessToken(process, TokenAccessLevels.Query, out SafeAccessTokenHandle token))
         {
-            return true;
+            return false;
         }
 
         using (token)
         {
             using var clientIdentity = new WindowsIdentity(token.DangerousGetHandle());
             using var ownIdentity = WindowsIdentity.GetCurrent();
-            return clientIdentity.User != ownIdentity.User;
+            return clientIdentity.User == ownIdentity.User;
         }
     }
 
-    // MIB_TCPTABLE_OWNER_PID has the number of rows, and then the rows.
-    private static Connection[] ReadConnections()
+    // A table has the number of rows, and then the rows.
+    private static IEnumerable<Connection> ReadConnections(RowLayout layout)
     {
         int size = 0;
         for (int attempt = 0; attempt < ReadAttempts; attempt++)
         {
             byte[] table = new byte[size];
-            int result = GetExtendedTcpTable(
-                table,
-                ref size,
-                false,
-                AddressFamily.InterNetwork,
-                ConnectionsWithProcess,
-                0
-            );
+            int result = GetExtendedTcpTable(table, ref size, false, layout.Family, ConnectionsWithProcess, 0);
             if (result == 0)
             {
-                int count = BitConverter.ToInt32(table);
-                return MemoryMarshal.Cast<byte, Connection>(table.AsSpan(sizeof(int)))[..count].ToArray();
+                return table
+                    .Skip(sizeof(int))
+                    .Chunk(layout.Size)
+                    .Take(BitConverter.ToInt32(table))
+                    .Select(layout.Parse);
             }
 
             if (result != InsufficientBuffer)
@@ -93,21 +102,25 @@ internal static class WindowsSocketOwner
         out SafeAccessTokenHandle token
     );
 
-    // MIB_TCPROW_OWNER_PID. A port is in the first two bytes of its field, in network order.
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Connection(
-        int State,
-        uint LocalAddress,
-        int LocalPort,
-        uint RemoteAddress,
-        int RemotePort,
-        int ProcessId
+    private sealed record Connection(IPEndPoint Local, IPEndPoint Remote, int ProcessId);
+
+    /// <summary>The offsets in a row. Its last field is the ID of the process.</summary>
+    private sealed record RowLayout(
+        AddressFamily Family,
+        int Size,
+        int AddressSize,
+        (int Address, int Port) Local,
+        (int Address, int Port) Remote
     )
     {
-        public IPEndPoint Local => new(LocalAddress, ToPort(LocalPort));
+        public Connection Parse(byte[] row) =>
+            new(ParseEndPoint(row, Local), ParseEndPoint(row, Remote), BitConverter.ToInt32(row, Size - sizeof(int)));
 
-        public IPEndPoint Remote => new(RemoteAddress, ToPort(RemotePort));
-
-        private static int ToPort(int field) => (ushort)IPAddress.NetworkToHostOrder((short)field);
+        private IPEndPoint ParseEndPoint(byte[] row, (int Address, int Port) offsets)
+        {
+            var address = new IPAddress(row.AsSpan(offsets.Address, AddressSize));
+            ushort port = BinaryPrimitives.ReadUInt16BigEndian(row.AsSpan(offsets.Port));
+            return new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
+        }
     }
 }
