@@ -97,7 +97,8 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         {
             cluster.OnInformation?.Invoke(
                 $"Cannot read from every server of '{workload.FullName}' which client agents have used it, "
-                    + "so none was reconnected. The read needs pods/exec, and -Verbose shows its error. "
+                    + "so none was reconnected. A server was down, or your account lacks pods/exec. "
+                    + "-Verbose shows the error. "
                     + "Restart each agent that reports \"No known Consul servers\"."
             );
         }
