@@ -45,6 +45,7 @@ internal static class SetFacts
         "authority",
         "ca-config-map",
         "image",
+        "data-identity",
         "incomplete-revisions",
         "protection",
         "token-secret",
