@@ -35,10 +35,12 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         );
         output.WriteLine(check!.ToString());
 
+        // An empty server can be stopped in the middle of another step, which then would have no kill of its own.
         List<string> writes = KilledProcess.RunToEnd(
             ns,
             $"Repair-ConsulQuorum consul -Path '{folder.Path}'",
-            nameof(QuorumRepairStep.EndRepair)
+            nameof(QuorumRepairStep.EndRepair),
+            nameof(QuorumRepairStep.StopEmptyServer)
         );
         output.WriteLine($"killed after {string.Join(", ", writes)}");
         Assert.Equal(

@@ -14,8 +14,9 @@ public static class KilledProcess
     /// Runs the same command until it has made its last write, and kills it once after each kind of write, or in the
     /// weekly matrix after each write.
     /// </summary>
+    /// <param name="skippedKinds">The kinds of writes after which the process always continues.</param>
     /// <returns>The kinds of the writes after which it was killed, in order.</returns>
-    public static List<string> RunToEnd(TestNamespace ns, string command, string lastKind)
+    public static List<string> RunToEnd(TestNamespace ns, string command, string lastKind, params string[] skippedKinds)
     {
         var writes = new List<string>();
         while (writes.Count < MaximumRuns)
@@ -30,7 +31,7 @@ public static class KilledProcess
                 return kinds;
             }
 
-            string? lastWrite = Run(ns, command, Tier.IsMatrix ? repeatedWrites : kinds);
+            string? lastWrite = Run(ns, command, skippedKinds.Concat(Tier.IsMatrix ? repeatedWrites : kinds));
             if (lastWrite is null)
             {
                 return kinds;
