@@ -13,7 +13,7 @@ internal sealed record SnapshotSources(IReadOnlyList<ObservedPod> Pods, bool IsS
     public string? MissingData { get; init; }
 
     /// <summary>
-    /// The servers that run but have not reported their state, if there is no leader. They can have the newest data.
+    /// Without a leader, the running servers that have not reported their state. One of them may have newer data.
     /// </summary>
     public IReadOnlyList<ObservedPod> SilentPods { get; init; } = [];
 
