@@ -197,11 +197,14 @@ internal sealed class ReleaseRunner(
         if (order.ImageFirstReason is { } reason)
         {
             cluster.OnInformation?.Invoke(reason);
-            await RollOutAsync(new TemplateChange { Image = servers.Image }, cancellationToken);
+
+            // An only server must not restart without the guard. Other servers keep their Pods for the image.
+            bool addsGuard = servers.AddsGuard && servers.Rehearsal!.View.IsOnlyServer;
+            await RollOutAsync(new TemplateChange { Image = servers.Image }, addsGuard, cancellationToken);
         }
         else if (servers.RollsOutFirst)
         {
-            await RollOutAsync(new TemplateChange(), cancellationToken);
+            await RollOutAsync(new TemplateChange(), servers.AddsGuard, cancellationToken);
         }
     }
 
@@ -252,8 +255,7 @@ internal sealed class ReleaseRunner(
                 bool isWritten = await WaitForTemplateAsync(templateHash, process, cancellationToken);
                 if (isWritten || (await process.Completion).ExitCode == 0)
                 {
-                    var change = new TemplateChange { HasGuard = servers.AddsGuard ? true : null };
-                    await RollOutAsync(change, cancellationToken);
+                    await RollOutAsync(new TemplateChange(), servers.AddsGuard, cancellationToken);
                 }
             },
             cancellationToken
@@ -295,7 +297,7 @@ internal sealed class ReleaseRunner(
         return OperationAnnotation.ComputeHash(json.Template());
     }
 
-    private async Task RollOutAsync(TemplateChange change, CancellationToken cancellationToken)
+    private async Task RollOutAsync(TemplateChange change, bool addsGuard, CancellationToken cancellationToken)
     {
         await ReadAgainAsync(cancellationToken);
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.ReadPodsAsync(workload, cancellationToken);
@@ -304,17 +306,14 @@ internal sealed class ReleaseRunner(
             return;
         }
 
-        PreparedRollout rollout = await PrepareRolloutAsync(change with { HasGuard = null }, cancellationToken);
-        if (change.HasGuard is true)
+        PreparedRollout rollout = await PrepareRolloutAsync(change, cancellationToken);
+        if (addsGuard && !workload.HasStartGuard)
         {
             // A policy can reject the guard, and the user has not asked for it.
             PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
-                PrepareRolloutAsync(change, cancellationToken)
+                PrepareRolloutAsync(change with { HasGuard = true }, cancellationToken)
             );
-            if (guardedRollout is { Operation.HasStartGuard: true })
-            {
-                rollout = guardedRollout with { WithoutGuard = rollout };
-            }
+            rollout = guardedRollout?.WithFallback(rollout) ?? rollout;
         }
 
         await RunAsync(rollout, cancellationToken);

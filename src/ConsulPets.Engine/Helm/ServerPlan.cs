@@ -37,7 +37,7 @@ internal sealed record ServerPlan(
     /// <summary>Whether an earlier Helm has written everything already, so that the rollout need not wait.</summary>
     public bool RollsOutFirst { get; init; }
 
-    /// <summary>Whether the rollout after Helm also gives the servers the start guard.</summary>
+    /// <summary>Whether the rollout also gives the servers the start guard.</summary>
     public bool AddsGuard { get; init; }
 
     /// <inheritdoc cref="ReleasePlan.IsPartial"/>

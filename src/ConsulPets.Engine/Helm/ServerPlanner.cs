@@ -123,7 +123,6 @@ internal sealed class ServerPlanner(
         return DataEvidence.IsEmpty(set, set.Workload.Operation?.EmptyAt) ? set.ObservedAt : null;
     }
 
-    // Only an upgrade that replaces all Pods anyway adds the start guard.
     private async Task<bool> ShouldAddGuardAsync(
         OperationView view,
         ServerFiles files,
@@ -136,7 +135,6 @@ internal sealed class ServerPlanner(
         }
 
         return StartGuardRules.NeedsGuard(view)
-            && StartGuardRules.CanChangeWithoutExtraRestart(view)
             && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 

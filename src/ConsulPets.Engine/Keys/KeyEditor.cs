@@ -40,6 +40,8 @@ internal sealed class KeyEditor
         Report = new KeyEditReport(description, kind);
     }
 
+    public DataSource Source => source;
+
     public KeyEditReport Report { get; }
 
     /// <summary>Whether an import can put the replaced keys back only with -Force.</summary>

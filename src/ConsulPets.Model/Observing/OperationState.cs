@@ -135,6 +135,10 @@ internal sealed record OperationState
     /// <summary>Whether the user asked for new Pods although the template may differ only in its image.</summary>
     public bool ReplacesPods { get; init; }
 
+    /// <summary>Whether the user asked for a restart, which is an update because it adds the start guard.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRestart { get; init; }
+
     /// <summary>Whether the rollout has stopped no server so far. Then it does not wait for a healthy set.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsNoServer { get; init; }

@@ -105,7 +105,7 @@ internal static class DroppedWrites
         }
 
         // With its first guard, the server applies its log completely, including the writes that it has dropped before.
-        if (!pod.HasStartGuard && view.Operation.HasStartGuard == true && step.Kind != OperationStepKind.RestartInPlace)
+        if (!pod.HasStartGuard && view.NewPodsHaveStartGuard && step.Kind != OperationStepKind.RestartInPlace)
         {
             return false;
         }

@@ -14,6 +14,7 @@ internal static class InitialState
                 ? view.Operation.TemplateHash
                 : null,
             ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
+            IsRestart = view.Operation.IsRestart,
             StopsNoServer =
                 UpdateWithoutRestart.CanUpdateAllServers(view)
                 && view.Observation.State is null or { StopsNoServer: true },

@@ -27,6 +27,9 @@ internal sealed record OperationRequest
     /// <summary>Whether the new template has the start guard. Null if the template stays.</summary>
     public bool? HasStartGuard { get; init; }
 
+    /// <inheritdoc cref="OperationState.IsRestart"/>
+    public bool IsRestart { get; init; }
+
     /// <summary>The <see cref="ObservedWorkload.EmptiedBy"/> of the new template.</summary>
     public string? WipingContainer { get; init; }
 

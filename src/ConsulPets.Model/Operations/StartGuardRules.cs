@@ -7,29 +7,39 @@ namespace ConsulPets.Operations;
 internal static class StartGuardRules
 {
     /// <summary>
-    /// Returns whether an update writes a new template, and replaces all Pods with it anyway. An update that repairs an
-    /// unready set gets no second change.
+    /// Returns whether an update replaces all Pods anyway. An update that repairs an unready set gets no second change.
     /// </summary>
     public static bool CanChangeWithoutExtraRestart(OperationView view) =>
-        FindPlanOfNewTemplate(view) is { } plan && plan.NewPods.Count == view.Workload.Replicas;
+        FindPlanOfNewRollout(view) is { } plan && plan.NewPods.Count == view.Workload.Replicas;
 
     /// <summary>
-    /// Returns whether an update should add the guard to servers whose version can drop writes, if their image can run
-    /// it. An only server gets a new Pod for that, because the snapshot before a restart without the guard would make
-    /// an earlier loss permanent.
+    /// Returns whether an update or a restart should add the guard to servers whose version can drop writes, if their
+    /// image can run it. An only server gets a new Pod for that, because the snapshot before a restart without the
+    /// guard would make an earlier loss permanent.
     /// </summary>
     public static bool NeedsGuard(OperationView view)
     {
         bool isBitnami = ImageReference.Parse(view.Operation.Image ?? view.Workload.Image).IsBitnami;
-        if (isBitnami || view.Observation.DataComparison is not { } data || FindPlanOfNewTemplate(view) is not { } plan)
+        if (isBitnami || view.Observation.DataComparison is null)
         {
             return false;
         }
 
-        bool canHaveMeshData = data.HasMeshData || data.SkipReason is not null;
-        bool survivesNewPod = view.Pods.All(static pod => pod.KeepsData);
-        bool restartsOnlyServer =
-            view.IsOnlyServer && canHaveMeshData && survivesNewPod && plan.RestartsInPlace.Count > 0;
+        if (view.Operation.Kind == OperationKind.Restart)
+        {
+            // An update would also complete another rollout, which a restart refuses.
+            bool isSettled =
+                view.Observation.State is null
+                && view.Pods.All(pod => PetSetHealth.IsUpToDate(view.Workload, pod) is true);
+            return CanLoseEarlierWrites(view) && isSettled && CanChangeTemplate(view);
+        }
+
+        if (FindPlanOfNewRollout(view) is not { } plan)
+        {
+            return false;
+        }
+
+        bool restartsOnlyServer = CanLoseEarlierWrites(view) && plan.RestartsInPlace.Count > 0;
         return restartsOnlyServer || plan.NewPods.Count == view.Workload.Replicas;
     }
 
@@ -111,10 +121,10 @@ internal static class StartGuardRules
     /// <summary>Returns what runs instead of a plan with a guard that the user has not asked for.</summary>
     public static string DescribeFallback(OperationView viewWithoutGuard)
     {
-        const string Fallback = "Unless a Pod shows that the image runs the guard, the update continues without it.";
-        return CanChangeWithoutExtraRestart(viewWithoutGuard)
-            ? Fallback
-            : $"{Fallback} The server then takes a snapshot, which makes dropped writes permanent, and restarts.";
+        const string Fallback = "Unless a Pod shows that the image runs the guard, the command continues without it.";
+        return CanLoseEarlierWrites(viewWithoutGuard)
+            ? $"{Fallback} The server then takes a snapshot, which makes dropped writes permanent, and restarts."
+            : Fallback;
     }
 
     public static bool RunsScripts(ServerSetup setup) =>
@@ -145,15 +155,20 @@ internal static class StartGuardRules
         }
     }
 
-    private static ConsulPetPlan? FindPlanOfNewTemplate(OperationView view)
+    // No other server shows whether an only server has dropped writes. They are still in the log on its volume.
+    private static bool CanLoseEarlierWrites(OperationView view) =>
+        view.IsOnlyServer
+        && view.Observation.DataComparison is { HasMeshData: true } or { SkipReason: not null }
+        && view.Pods.All(static pod => pod.KeepsData);
+
+    private static bool CanChangeTemplate(OperationView view) =>
+        view.Workload.GitOpsController is null && view.Pods.All(static pod => pod.Ready);
+
+    private static ConsulPetPlan? FindPlanOfNewRollout(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        bool canChangeTemplate =
-            view.Workload.GitOpsController is null
-            && fullRollout.TemplateHash != fullRollout.ReplacedTemplate
-            && !OperationContinuation.Continues(fullRollout, view.Observation)
-            && view.Pods.All(static pod => pod.Ready);
-        return canChangeTemplate ? OperationPreview.CreatePlan(fullRollout, view.Observation) : null;
+        bool isNew = !OperationContinuation.Continues(fullRollout, view.Observation);
+        return isNew && CanChangeTemplate(view) ? OperationPreview.CreatePlan(fullRollout, view.Observation) : null;
     }
 
     private static string? DescribeGuard(OperationView view)

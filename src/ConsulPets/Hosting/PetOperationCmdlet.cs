@@ -2,6 +2,7 @@ using System.Management.Automation;
 using ConsulPets.Agents;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Backups;
+using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Formatting;
 using ConsulPets.Operations;
@@ -145,7 +146,11 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
         var preparer = new RolloutPreparer(WithProgress(cluster, DescribeActivity(names)), Force);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, CreateRequest(names), null, StopToken);
+        OperationRequest request = CreateRequest(names);
+        PreparedRollout rollout =
+            request.Kind == OperationKind.Restart
+                ? await preparer.PrepareRestartAsync(workload, request, StopToken)
+                : await preparer.PrepareAsync(workload, request, null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with
         {
@@ -166,7 +171,7 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
             await WarnAsync(risk);
         }
 
-        IReadOnlyList<string> servers = await ConfirmServersAsync(cluster, rollout);
+        IReadOnlyList<string> servers = await ConfirmServersAsync(cluster, rollout, podNames);
         if (servers.Count == 0)
         {
             return;
@@ -188,6 +193,11 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
             string.Join(", ", servers),
             rollout.Effect.Summary
         );
+        if (rollout.Template is not null)
+        {
+            await new SetSource(cluster, workload).ReleaseFieldsAsync(StopToken);
+        }
+
         if (PassThru)
         {
             PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
@@ -214,19 +224,25 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
     private static string NormalizeCase(string name, IReadOnlyList<ObservedPod> pods) =>
         pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name;
 
+    // The update that restarts an only server names no server.
     private static PreparedRollout WithServers(PreparedRollout rollout, IReadOnlyList<string> servers) =>
-        rollout with
-        {
-            Operation = rollout.Operation with { NamedServers = servers },
-        };
+        rollout.Operation.IsRestart
+            ? rollout
+            : rollout with
+            {
+                Operation = rollout.Operation with { NamedServers = servers },
+            };
 
     // An interrupted operation on the same servers is one question. Otherwise there is one for each server.
-    private async Task<IReadOnlyList<string>> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout)
+    private async Task<IReadOnlyList<string>> ConfirmServersAsync(
+        ClusterConnection cluster,
+        PreparedRollout rollout,
+        string[] servers
+    )
     {
-        IReadOnlyList<string> servers = rollout.Operation.NamedServers!;
         if (OperationContinuation.Continues(rollout.Operation, rollout.Observation))
         {
-            return await ConfirmServersAsync(cluster, rollout, isResumed: true) ? servers : [];
+            return await ConfirmServersAsync(cluster, rollout, servers, isResumed: true) ? servers : [];
         }
 
         var confirmedServers = new List<string>();
@@ -234,7 +250,7 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         {
             await ReportErrorsAsync(async () =>
             {
-                if (await ConfirmServersAsync(cluster, WithServers(rollout, [server]), isResumed: false))
+                if (await ConfirmServersAsync(cluster, WithServers(rollout, [server]), [server], isResumed: false))
                 {
                     confirmedServers.Add(server);
                 }
@@ -244,12 +260,17 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         return confirmedServers;
     }
 
-    private Task<bool> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout, bool isResumed)
+    private Task<bool> ConfirmServersAsync(
+        ClusterConnection cluster,
+        PreparedRollout rollout,
+        string[] names,
+        bool isResumed
+    )
     {
         OperationRequest operation = rollout.Operation;
         OperationObservation observation = rollout.Observation;
         RolloutChange effect = rollout.Effect;
-        string servers = string.Join(", ", operation.NamedServers!);
+        string servers = string.Join(", ", names);
 
         // If an interrupted run has stopped no server yet, the runner cancels the operation.
         PlanRefusal? refusal = OperationPlanner.Decide(operation, observation).Refusal
@@ -265,7 +286,12 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
             : plan.Target;
         string set = DescribePetSet(cluster, rollout.Workload);
         string verb = isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb;
-        string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, operation.NamedServers!)}";
+        string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, names)}";
+        if (rollout.WithoutGuard is { } fallback)
+        {
+            AddPlanNote(StartGuardRules.DescribeFallback(fallback.View));
+        }
+
         return ConfirmAsync(
             TableText.FormatPlan(headline, plan.Steps),
             question,

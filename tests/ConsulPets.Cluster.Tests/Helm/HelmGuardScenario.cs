@@ -51,6 +51,37 @@ public sealed class HelmGuardScenario
         }
     }
 
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Helm_upgrade_gives_an_only_server_with_a_mesh_the_guard(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "onlyguard");
+        release.Install("server.replicas=1");
+        var data = new UserData(release.Namespace, HelmRelease.Set);
+        string image = release.Namespace.Cluster.OtherConsulImage;
+
+        release.Shell.Ok($"{TestRelease.Update} -Set @{{ 'global.image' = '{image}' }}");
+
+        release.AssertComplete(image);
+        string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
+        Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
+        data.AssertOnEveryServer(HelmRelease.Set);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Rollout_of_a_paused_upgrade_that_replaces_all_Pods_adds_the_guard(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "pausedguard");
+        release.Install("server.replicas=1");
+        release.Helm.Run(
+            $"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.affinity=false"
+        );
+
+        release.Shell.Ok($"Update-ConsulPetSet {HelmRelease.Set}");
+
+        string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
+        Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
+    }
+
     private static void Guard(ClusterKind cluster, string program, bool isSecured)
     {
         using var ns = new TestNamespace(cluster, "chartguard");

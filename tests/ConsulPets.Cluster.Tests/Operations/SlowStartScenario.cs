@@ -1,4 +1,5 @@
 using System.Globalization;
+using ConsulPets.Operations;
 using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
@@ -98,27 +99,50 @@ public sealed class SlowColdStartScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public void Update_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster)
+    public void Update_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster) =>
+        AssertDroppedWritesReturn(cluster, "Update-ConsulPetSet consul @kube -Image $other -SkipSnapshot");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Restart_of_a_set_of_one_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster) =>
+        AssertDroppedWritesReturn(cluster, "Restart-ConsulPetSet consul @kube -InPlace");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Restart_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster) =>
+        AssertDroppedWritesReturn(cluster, "Restart-ConsulPet consul-0 @kube");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Killed_restart_that_adds_the_guard_continues(ClusterKind cluster)
     {
-        using var ns = new TestNamespace(cluster, "firstguard");
+        using var ns = new TestNamespace(cluster, "killguard");
         using Shell shell = ns.Shell();
-        ns.BootstrapWithoutGuard(shell, $"-Replicas 1 {Slow}");
-
-        // The set then looks like one that never had the guard.
-        string current = ns.Api.Get("statefulsets", "consul").At("status.updateRevision").GetString()!;
-        Array.ForEach([.. ns.Api.Names("controllerrevisions").Except([current])], revision =>
-            ns.Api.Delete("controllerrevisions", revision)
-        );
-        using var slow = new SlowStart(ns);
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
         var data = new UserData(ns);
-        ns.Api.KillPods("consul-0");
-        shell.WaitUntilStable();
-        Assert.Empty(ns.Api.GetConsul("consul-0", "config/service-intentions").EnumerateArray());
-        ns.Api.PutConsul("consul-0", "config", """{"Kind":"service-defaults","Name":"later"}""");
 
-        shell.Ok("Update-ConsulPetSet consul @kube -Image $other -SkipSnapshot");
+        const string LastWrite = nameof(OperationStepKind.ReleaseOperation);
+        Assert.Contains(LastWrite, KilledProcess.RunToEnd(ns, "Restart-ConsulPet consul-0", LastWrite));
 
         Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Restart_continues_without_the_guard_if_no_Pod_can_try_it(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "notrial");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        var data = new UserData(ns);
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        ns.Api.Create("apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: one }\nspec: { hard: { pods: '1' } }");
+        Wait.Until(
+            () => ns.Api.Get("resourcequotas", "one").At("status").TryGetProperty("used", out _),
+            "the quota is not counted"
+        );
+
+        shell.Ok("Restart-ConsulPet consul-0 @kube");
+
+        Assert.Equal(["consul-0"], ns.ReplacedPods(uids));
+        ns.AssertNoGuard();
         data.AssertOnEveryServer();
     }
 
@@ -155,5 +179,34 @@ public sealed class SlowColdStartScenario
         shell.Ok("Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul @kube");
         ns.AssertNoGuard();
         data.AssertOnEveryServer();
+    }
+
+    private static void AssertDroppedWritesReturn(ClusterKind cluster, string command)
+    {
+        using var ns = new TestNamespace(cluster, "firstguard");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, $"-Replicas 1 {Slow}");
+        using var slow = new SlowStart(ns);
+        var data = new UserData(ns);
+        ns.Api.KillPods("consul-0");
+        shell.WaitUntilStable();
+        Assert.Empty(ns.Api.GetConsul("consul-0", "config/service-intentions").EnumerateArray());
+        ns.Api.PutConsul("consul-0", "config", """{"Kind":"service-defaults","Name":"later"}""");
+        Assert.Contains("get the start guard", shell.Show($"{command} -WhatIf"), StringComparison.Ordinal);
+
+        shell.Ok(command);
+
+        data.AssertOnEveryServer();
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+    }
+
+    // Without the earlier revisions, nothing shows that the user has removed the guard.
+    private static void BootstrapNeverGuarded(TestNamespace ns, Shell shell, string parameters)
+    {
+        ns.BootstrapWithoutGuard(shell, parameters);
+        string current = ns.Api.Get("statefulsets", "consul").At("status.updateRevision").GetString()!;
+        Array.ForEach([.. ns.Api.Names("controllerrevisions").Except([current])], revision =>
+            ns.Api.Delete("controllerrevisions", revision)
+        );
     }
 }

@@ -131,6 +131,25 @@ public class DataPreconditionTests
         Assert.Equal((OperationStepKind.DeletePod, 0), (step.Kind, step.SnapshotsFirst.Count));
     }
 
+    [Fact]
+    public void Only_server_takes_no_snapshot_if_its_template_has_got_the_guard_earlier()
+    {
+        OperationRequest request = Given.Request(OperationKind.Restart);
+        PetSetObservation set = Given.Healthy(1).Workload(static workload => workload with { HasStartGuard = true });
+        OperationStep step = Decide(Started(Equal, set, request), request).Step!;
+        Assert.Equal((OperationStepKind.DeletePod, 0), (step.Kind, step.SnapshotsFirst.Count));
+    }
+
+    [Theory]
+    [InlineData(1, true, true)]
+    [InlineData(1, false, false)]
+    [InlineData(3, true, false)]
+    public void Restart_adds_the_guard_only_to_an_only_server_with_mesh_data(int size, bool hasMeshData, bool adds)
+    {
+        OperationObservation observation = Observe(Given.Healthy(size), Equal with { HasMeshData = hasMeshData });
+        Assert.Equal(adds, StartGuardRules.NeedsGuard(new(Restart, observation)));
+    }
+
     [Theory]
     [InlineData(false, false, true)]
     [InlineData(true, false, true)]

@@ -31,10 +31,10 @@ internal sealed record PreparedRollout
     public OperationRequest Operation { get; init; }
 
     /// <summary>
-    /// The same update without the start guard, which runs instead if the image cannot run the guard. Null if that
-    /// needs no check.
+    /// The operation without the start guard, which runs instead if the image cannot run the guard. Null if that needs
+    /// no check.
     /// </summary>
-    public PreparedRollout? WithoutGuard { get; init; }
+    public PreparedRollout? WithoutGuard { get; private init; }
 
     public RolloutChecks Checks { get; }
 
@@ -75,6 +75,11 @@ internal sealed record PreparedRollout
     public IEnumerable<ConsulPetStep> FirstSteps => Findings.Steps.Select(static step => step.PlanStep);
 
     private RolloutContext Subject { get; }
+
+    /// <summary>Sets <see cref="WithoutGuard"/>.</summary>
+    /// <returns>Null if the servers get no guard, because they run scripts.</returns>
+    public PreparedRollout? WithFallback(PreparedRollout withoutGuard) =>
+        Operation.HasStartGuard is true ? this with { WithoutGuard = withoutGuard } : null;
 
     /// <summary>Returns the steps that are left.</summary>
     public ConsulPetPlan Plan(OperationObservation observation)

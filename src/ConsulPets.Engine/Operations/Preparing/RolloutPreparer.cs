@@ -33,9 +33,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         request = request with { Waivers = Waivers.Create(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
-        bool lacksGuard = change.HasGuard is null && !workload.HasStartGuard;
-        bool isOwnSet = workload.DeploymentTool is null && ExpectedObjects.IsFromParameters(workload);
-        bool addsGuard = lacksGuard && isOwnSet;
+        bool addsGuard = change.HasGuard is null && !workload.HasStartGuard && IsOwnSet(workload);
         bool renewsGuard = workload.HasStartGuard && StartGuard.IsOutdated(rollout.Template!.Template);
         if ((addsGuard || renewsGuard) && StartGuardRules.CanChangeWithoutExtraRestart(rollout.View))
         {
@@ -51,21 +49,13 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             return await TryPlanAsync(guardedChange) ?? rollout;
         }
 
-        // Helm keeps fields that it has not written. Other tools can remove them.
-        bool canKeepGuard = isOwnSet || workload.Release is not null;
-        bool needsGuard = lacksGuard && canKeepGuard && StartGuardRules.NeedsGuard(rollout.View);
-        if (!needsGuard || await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken))
+        if (change.HasGuard is not null || !await ShouldAddGuardAsync(rollout, cancellationToken))
         {
             return rollout;
         }
 
-        // Servers that run scripts get no guard.
-        return await TryPlanAsync(change with { HasGuard = true }) is { Operation.HasStartGuard: true } guardedRollout
-            ? guardedRollout with
-            {
-                WithoutGuard = rollout,
-            }
-            : rollout;
+        PreparedRollout? guardedRollout = await TryPlanAsync(change with { HasGuard = true });
+        return guardedRollout?.WithFallback(rollout) ?? rollout;
 
         // A policy can reject the guard, and the user has not asked for it.
         Task<PreparedRollout?> TryPlanAsync(TemplateChange guardedChange) =>
@@ -80,6 +70,42 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             );
             template = template with { SpecifiedKeys = [.. TemplateSetup.GetSpecifiedKeys(change)] };
             return await ObserveAndCheckAsync(workload, request, template, cancellationToken, comparer: comparer);
+        }
+    }
+
+    /// <summary>Prepares a restart, which becomes an update if an only server needs the start guard.</summary>
+    public async Task<PreparedRollout> PrepareRestartAsync(
+        ObservedWorkload workload,
+        OperationRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (workload.Operation is { IsRestart: true })
+        {
+            return await PlanUpdateAsync();
+        }
+
+        PreparedRollout restart = await PrepareAsync(workload, request, null, cancellationToken);
+        if (restart.FirstDecision.Refusal is not null || !await ShouldAddGuardAsync(restart, cancellationToken))
+        {
+            return restart;
+        }
+
+        // Without the guard, the restart must wait, to compare the data afterward.
+        PreparedRollout fallback = restart with { Operation = restart.Operation with { NoWait = false } };
+        PreparedRollout? update = await cluster.TryAsync("cannot add the start guard", PlanUpdateAsync);
+        return update?.WithFallback(fallback) ?? restart;
+
+        async Task<PreparedRollout> PlanUpdateAsync()
+        {
+            PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
+                workload,
+                new TemplateChange { HasGuard = true },
+                cancellationToken
+            );
+            template = template with { SpecifiedKeys = [SetupKey.Guard] };
+            var updateRequest = new OperationRequest { Kind = OperationKind.Update, IsRestart = true };
+            return await PrepareAsync(workload, updateRequest, template, cancellationToken);
         }
     }
 
@@ -129,7 +155,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         )
         {
             cluster.OnInformation?.Invoke(
-                $"The update of {workload.FullName} continues without the start guard, "
+                $"The change of {workload.FullName} continues without the start guard, "
                     + $"because the check of {rollout.Template!.Image} has not shown that it can run the guard."
             );
             rollout = fallback;
@@ -187,6 +213,21 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         var quietPreparer = new RolloutPreparer(quietCluster, force: false);
         OperationRequest request = rollback.CreateRequest();
         return await quietPreparer.ObserveAndCheckAsync(workload, request, template, cancellationToken);
+    }
+
+    private static bool IsOwnSet(ObservedWorkload workload) =>
+        workload.DeploymentTool is null && ExpectedObjects.IsFromParameters(workload);
+
+    private async Task<bool> ShouldAddGuardAsync(PreparedRollout rollout, CancellationToken cancellationToken)
+    {
+        ObservedWorkload workload = rollout.Workload;
+
+        // Helm keeps fields that it has not written. Other tools can remove them.
+        bool canKeepGuard = IsOwnSet(workload) || workload.Release is not null;
+        return !workload.HasStartGuard
+            && canKeepGuard
+            && StartGuardRules.NeedsGuard(rollout.View)
+            && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 
     /// <param name="confirmedRollout">The same operation as the user has confirmed it. Null before the prompt.</param>

@@ -10,7 +10,10 @@ internal static class DataLossAdvice
     public static Cause ToCause(this DataLoss loss, ObservedWorkload workload)
     {
         string when = FormatTime(loss);
-        var cause = new Cause(CauseKind.DataLost, "Data", $"The servers lost all data, and started empty{when}.", []);
+
+        // That data can also be from the snapshot of another cluster.
+        string detail = $"The servers lost all data. The data that they have now started empty{when}.";
+        var cause = new Cause(CauseKind.DataLost, "Data", detail, []);
         if (loss.Survivors.Count > 0)
         {
             string survivors = Phrases.List(loss.Survivors);

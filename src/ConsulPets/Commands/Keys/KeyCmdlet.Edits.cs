@@ -1,3 +1,4 @@
+using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Keys;
 using ConsulPets.Hosting;
 using ConsulPets.Keys;
@@ -69,7 +70,15 @@ public abstract partial class KeyCmdlet
     /// <summary>Writes and deletes the keys, and then reports their number and each key that was skipped.</summary>
     private protected async Task ApplyAsync(List<KeyEditor> editors)
     {
+        DataSource[] changedSources =
+        [
+            .. editors.Where(static editor => editor.Report.HasPendingKeys).Select(static editor => editor.Source),
+        ];
         await WriteKeysAsync(editors);
+        foreach (DataSource source in changedSources)
+        {
+            await RecordIdentityAsync(source);
+        }
 
         // An error and a later command can stop the pipeline, so both come after the last write.
         foreach (KeyEditor editor in editors)
@@ -83,6 +92,12 @@ public abstract partial class KeyCmdlet
             await WriteErrorAsync(error);
         }
     }
+
+    // A token for keys cannot read what the record needs, and Consul would log each denied request as an error.
+    private Task RecordIdentityAsync(DataSource source) =>
+        source is { Cluster: { } cluster, Set: { } set } && Resolver.FindToken() is null
+            ? IdentityRecorder.RecordAsync(cluster, set.Workload, StopToken)
+            : Task.CompletedTask;
 
     private async Task WriteKeysAsync(List<KeyEditor> editors)
     {

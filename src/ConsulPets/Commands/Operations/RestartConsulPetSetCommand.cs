@@ -35,10 +35,10 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             InPlace = InPlace,
         };
         RolloutPreparer preparer = CreatePreparer(cluster, workload, Terms);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, request, null, StopToken);
+        PreparedRollout rollout = await preparer.PrepareRestartAsync(workload, request, StopToken);
         string[] servers =
         [
-            .. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>(),
+            .. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>().Distinct(),
         ];
         string question =
             $"Restart {string.Join(", ", servers)} of {DescribePetSet(cluster, workload)}, "
