@@ -25,9 +25,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
     /// <summary>The source of each Pod's in-place change. Null if all Pods are replaced.</summary>
     public InPlaceReader? InPlace { get; init; }
 
-    /// <summary>
-    /// Updates the backups, and adds a recovery token if an earlier version of the module omitted it.
-    /// </summary>
+    /// <summary>Updates the backups, and adds a recovery token if the set lacks one.</summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (template?.BackupCronJob is { } backups)
@@ -35,7 +33,12 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             await cluster.Api.ApplyAsync(backups.Resource, backups.Json, force: true, dryRun: false, cancellationToken);
         }
 
-        if (template is { AddsRecoveryToken: true })
+        if (template?.TokenSecret is { } secret)
+        {
+            // The Secret of an interrupted run stays as it is.
+            await cluster.Api.TryCreateAsync(KubernetesResource.Secrets, secret, cancellationToken);
+        }
+        else if (template is { AddsRecoveryToken: true })
         {
             // An account without this right can update the set, and another account can add the token later.
             await cluster.TryAsync(

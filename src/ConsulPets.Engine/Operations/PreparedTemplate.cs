@@ -28,7 +28,7 @@ internal sealed record PreparedTemplate(
 
     /// <summary>The names of the objects that do not exist yet, and that are created before the template.</summary>
     public IReadOnlyList<string> CreatedObjects =>
-        ConfigMap is null ? Rehearsal?.CreatedObjects ?? [] : [ConfigMap.Name()];
+        Rehearsal?.CreatedObjects ?? [.. new[] { ConfigMap?.Name(), TokenSecret?.Name() }.OfType<string>()];
 
     /// <inheritdoc cref="ConsulPets.Operations.OperationRequest.ReplacedTemplate"/>
     public string? ReplacedHash { get; init; }
@@ -47,10 +47,11 @@ internal sealed record PreparedTemplate(
 
     public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
 
-    /// <summary>
-    /// Whether to add a recovery token first, because an earlier version of the module created the set without one.
-    /// </summary>
+    /// <summary>Whether to add a recovery token first.</summary>
     public bool AddsRecoveryToken { get; init; }
+
+    /// <summary>The new Secret with that token. Null if the token goes into the Secret that the servers already mount.</summary>
+    public JsonObject? TokenSecret { get; init; }
 
     /// <summary>Whether something must be written even if no server has to be replaced.</summary>
     public bool HasPreparation => AddsRecoveryToken || BackupCronJob is not null;

@@ -6,7 +6,7 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Creates the readiness probe that passes only when a server is a voter, for an existing set.</summary>
+/// <summary>Creates the probe that passes only when a server is a voter, for an existing set.</summary>
 internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedWorkload workload)
 {
     /// <summary>
@@ -18,7 +18,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
         JsonElement container = ConsulContainer.Find(podSpec);
         ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, podSpec, cancellationToken);
-        if (workload.IsReadyWhenVoting && !ReadinessProbe.UsesOnlyDisabledPort(container, ports))
+        if (HasWorkingProbe(container, ports))
         {
             return null;
         }
@@ -47,13 +47,82 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
                 return ProbeAccess.Allowed;
             }
 
-            bool hasToken = await HasRecoveryTokenAsync(cancellationToken);
+            JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
+            List<KeyValuePair<string, string>> files = await ReadMountedFilesAsync(
+                podSpec,
+                ReadinessProbe.SearchesForToken,
+                cancellationToken
+            );
+            bool hasToken = files.Any(static file =>
+                file.Key.EndsWith(".json", StringComparison.Ordinal) && Token().IsMatch(file.Value)
+            );
             return hasToken ? ProbeAccess.Allowed : ProbeAccess.Denied;
         });
         return access ?? ProbeAccess.Unknown;
     }
 
-    public async Task<JsonObject> CreateProbeAsync(JsonElement workloadJson, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns whether the servers can get a <see cref="ChartRecoveryToken"/>. It would replace a token that the user
+    /// has set where the probe cannot read it.
+    /// </summary>
+    public async Task<bool> CanAddTokenAsync(CancellationToken cancellationToken)
+    {
+        JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
+        JsonElement container = ConsulContainer.Find(podSpec);
+        if (!workload.IsPlainChartRelease || !ChartRecoveryToken.CanBeLoadedBy(container))
+        {
+            return false;
+        }
+
+        List<KeyValuePair<string, string>> files = await ReadMountedFilesAsync(
+            podSpec,
+            CanHoldSettings,
+            cancellationToken
+        );
+        return !files.Select(static file => file.Value).Append(container.CommandLine()).Any(TokenSetting().IsMatch);
+
+        static bool CanHoldSettings(string folder) =>
+            ReadinessProbe.SearchesForToken(folder) || folder == "/consul/tmp/extra-config";
+    }
+
+    /// <summary>Gives a template the probe, unless it has a working one.</summary>
+    public async Task AddToAsync(
+        JsonObject template,
+        JsonElement workloadJson,
+        bool addsToken,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonObject container = PodTemplateEditor.GetParentObject(template, PodSetting.Image);
+        if (workload.DeploymentTool is null)
+        {
+            if (!workload.IsReadyWhenVoting)
+            {
+                container["readinessProbe"] = await CreateProbeAsync(workloadJson, cancellationToken);
+            }
+
+            return;
+        }
+
+        JsonElement podSpec = workloadJson.PodSpec();
+        ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, podSpec, cancellationToken);
+        if (addsToken)
+        {
+            ChartRecoveryToken.AddTo(template, workload.Name);
+        }
+        else if (HasWorkingProbe(ConsulContainer.Find(podSpec), ports))
+        {
+            return;
+        }
+
+        await EnsureColdStartWorksAsync(cancellationToken);
+        container["startupProbe"] = ReadinessProbe.CreateStartupProbe(ports.Port, ChartRecoveryToken.IsIn(template));
+    }
+
+    private bool HasWorkingProbe(JsonElement container, ApiPorts ports) =>
+        workload.IsReadyWhenVoting && !ReadinessProbe.UsesOnlyDisabledPort(container, ports);
+
+    private async Task<JsonObject> CreateProbeAsync(JsonElement workloadJson, CancellationToken cancellationToken)
     {
         await EnsureColdStartWorksAsync(cancellationToken);
         ApiPorts ports = await ApiPorts.ReadAsync(
@@ -83,29 +152,26 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         );
     }
 
-    private async Task<bool> HasRecoveryTokenAsync(CancellationToken cancellationToken)
+    private async Task<List<KeyValuePair<string, string>>> ReadMountedFilesAsync(
+        JsonElement podSpec,
+        Func<string, bool> includesPath,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
         IEnumerable<JsonElement> sources =
             from mount in ConsulContainer.Find(podSpec).Items("volumeMounts")
-            where ReadinessProbe.SearchesForToken(mount.Text("mountPath"))
+            where includesPath(mount.Text("mountPath"))
             from volume in podSpec.Items("volumes")
             where volume.Text("name") == mount.Text("name")
             from source in volume.Items("projected", "sources").Prepend(volume)
             select source;
+        List<KeyValuePair<string, string>> files = [];
         foreach (JsonElement source in sources)
         {
-            Dictionary<string, string> files = await ReadFilesAsync(source, cancellationToken);
-            bool hasToken = files.Any(static file =>
-                file.Key.EndsWith(".json", StringComparison.Ordinal) && Token().IsMatch(file.Value)
-            );
-            if (hasToken)
-            {
-                return true;
-            }
+            files.AddRange(await ReadFilesAsync(source, cancellationToken));
         }
 
-        return false;
+        return files;
     }
 
     private async Task<Dictionary<string, string>> ReadFilesAsync(
@@ -139,6 +205,9 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
 
     [GeneratedRegex("""agent_(master|recovery)" *: *"[^"]""", RegexOptions.CultureInvariant)]
     private static partial Regex Token();
+
+    [GeneratedRegex("agent_(master|recovery)", RegexOptions.CultureInvariant)]
+    private static partial Regex TokenSetting();
 
     // After the loss of all Pods, no server is ready until a majority runs and is connected.
     private async Task EnsureColdStartWorksAsync(CancellationToken cancellationToken)

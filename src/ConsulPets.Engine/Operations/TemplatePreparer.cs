@@ -43,13 +43,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
         change = await AddSpreadDefaultsAsync(change, workload, workloadJson, cancellationToken);
         JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
-        if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
+        if (change.ReadyWhenVoting)
         {
-            JsonNode container = PodTemplateEditor.GetParentObject(newTemplate, PodSetting.Image);
-            container["readinessProbe"] = await new ProbePreparer(cluster, workload).CreateProbeAsync(
-                workloadJson,
-                cancellationToken
-            );
+            var probe = new ProbePreparer(cluster, workload);
+            await probe.AddToAsync(newTemplate, workloadJson, change.AddsProbeToken, cancellationToken);
         }
 
         bool isFromParameters = ExpectedObjects.IsFromParameters(workload);
@@ -105,7 +102,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         await Task.WhenAll(templateTask, lacksTokenTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         PreparedTemplate preparedTemplate = await templateTask;
-        return preparedTemplate with { AddsRecoveryToken = await lacksTokenTask };
+        return preparedTemplate with
+        {
+            AddsRecoveryToken = change.AddsProbeToken || await lacksTokenTask,
+            TokenSecret = change.AddsProbeToken ? ChartRecoveryToken.CreateSecret(workload) : null,
+        };
     }
 
     /// <summary>Returns the template that Helm will write, from the result of its dry run.</summary>

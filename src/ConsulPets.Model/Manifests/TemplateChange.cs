@@ -19,8 +19,11 @@ internal sealed record TemplateChange
     /// <summary>Consul configuration as a JSON object. It is merged into the servers' configuration.</summary>
     public string? ServerConfigJson { get; init; }
 
-    /// <summary>Whether the Pods get the readiness probe of new sets.</summary>
+    /// <summary>Whether the Pods get a probe that waits until their server is a voter.</summary>
     public bool ReadyWhenVoting { get; init; }
+
+    /// <summary>Whether the chart's servers also get the recovery token that this probe needs.</summary>
+    public bool AddsProbeToken { get; init; }
 
     /// <summary>Whether the Pods have the start guard. Null to add it only if they are replaced anyway.</summary>
     public bool? HasGuard { get; init; }

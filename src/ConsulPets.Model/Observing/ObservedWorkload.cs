@@ -57,7 +57,10 @@ internal sealed record ObservedWorkload
     /// <summary>The release name in the labels of the chart, also if another tool applies it.</summary>
     public string? ChartRelease => TemplateLabels.GetValueOrDefault("release") ?? Release;
 
-    /// <summary>The Secrets from the chart's value <c>server.extraVolumes</c>.</summary>
+    /// <summary>Whether Helm installs HashiCorp's chart without a GitOps controller, so added fields stay.</summary>
+    public bool IsPlainChartRelease => IsFromChart && Release is not null && GitOpsController is null;
+
+    /// <summary>The Secrets with settings that the chart's servers load, in that order.</summary>
     public IReadOnlyList<string> ExtraSecrets { get; init; } = [];
 
     /// <summary>The number of updated Pods. Null in a StatefulSet.</summary>

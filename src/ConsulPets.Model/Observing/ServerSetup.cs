@@ -16,6 +16,7 @@ internal sealed record SetupKey(string Group, string Name = "")
 
     public static readonly SetupKey Image = new("image");
     public static readonly SetupKey Guard = new("start guard");
+    public static readonly SetupKey Probe = new(OtherField, "readinessProbe");
     public static readonly SetupKey MemoryLimit = new(Resources, "limits.memory");
 
     /// <summary>The annotation with which HashiCorp's chart rolls out its ConfigMaps.</summary>

@@ -61,7 +61,7 @@ internal static class ReadinessProbe
 
     /// <summary>Returns whether the probe reads JSON files in a folder or below it.</summary>
     public static bool SearchesForToken(string folder) =>
-        folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config"
+        folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config" or ChartRecoveryToken.Path
         || folder.StartsWith("/consul/userconfig/", StringComparison.Ordinal);
 
     /// <summary>
@@ -82,28 +82,35 @@ internal static class ReadinessProbe
         return !usesApiPort && !usesTlsPort;
     }
 
-    /// <summary>
-    /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a
-    /// startup probe, which it does not set.
-    /// </summary>
+    /// <summary>Returns a strategic merge patch that adds <see cref="CreateStartupProbe"/>.</summary>
     public static JsonObject CreatePatch(ObservedWorkload workload, string container, ConsulPort port)
     {
-        // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port
-        // of the other protocol.
-        ConsulPort fallbackPort =
-            port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
-        JsonObject probe = BuildExecProbe(
-            "-c",
-            BuildVoterScript($"{BuildRequest(port)} || {BuildRequest(fallbackPort)}", TokenFiles)
-        );
-
-        // A server can wait for a leader for any time, and a restart would not help it.
-        probe["failureThreshold"] = int.MaxValue;
+        JsonObject probe = CreateStartupProbe(port, hasChartToken: false);
         var pod = new JsonObject
         {
             ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }),
         };
         return PodTemplateEditor.CreatePatch(workload, new JsonObject { ["spec"] = pod });
+    }
+
+    /// <summary>
+    /// Returns the probe for a set of another tool. Such a tool restores its readiness probe, but keeps a startup
+    /// probe, which it does not set.
+    /// </summary>
+    /// <param name="hasChartToken">Whether a <see cref="ChartRecoveryToken"/> overrides all other tokens.</param>
+    public static JsonObject CreateStartupProbe(ConsulPort port, bool hasChartToken)
+    {
+        // The probe outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port
+        // of the other protocol.
+        ConsulPort fallbackPort =
+            port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
+        string request = $"{BuildRequest(port)} || {BuildRequest(fallbackPort)}";
+        string tokenFiles = hasChartToken ? ChartRecoveryToken.Path : TokenFiles;
+        JsonObject probe = BuildExecProbe("-c", BuildVoterScript(request, tokenFiles));
+
+        // A server can wait for a leader for any time, and a restart would not help it.
+        probe["failureThreshold"] = int.MaxValue;
+        return probe;
     }
 
     private static string BuildVoterScript(string request, string tokenFiles) =>

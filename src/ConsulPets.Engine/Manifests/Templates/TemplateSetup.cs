@@ -77,7 +77,7 @@ internal static class TemplateSetup
         IEnumerable<SetupKey> keys = podKeys.Concat(configurationKeys);
         if (change.ReadyWhenVoting)
         {
-            keys = keys.Append(new SetupKey(SetupKey.OtherField, "readinessProbe"));
+            keys = keys.Append(SetupKey.Probe);
         }
 
         if (change.HasGuard is not null)

@@ -62,16 +62,16 @@ internal static class CredentialLocator
         };
     }
 
-    /// <summary>Returns the Secrets of the chart's <c>server.extraVolumes</c> that Consul loads.</summary>
+    /// <inheritdoc cref="ObservedWorkload.ExtraSecrets"/>
     public static IEnumerable<string> FindExtraSecrets(JsonElement workload)
     {
         const string Prefix = "userconfig-";
         string[] loadedFolders = [.. ConsulContainer.GetConfigurationPaths(ConsulContainer.Find(workload.PodSpec()))];
-        return workload
-            .PodSpec()
-            .Items("volumes")
+        JsonElement[] volumes = [.. workload.PodSpec().Items("volumes")];
+        return volumes
             .Where(static volume => volume.Text("name").StartsWith(Prefix, StringComparison.Ordinal))
             .Where(volume => loadedFolders.Contains($"/consul/userconfig/{volume.Text("name")[Prefix.Length..]}"))
+            .Concat(volumes.Where(static volume => volume.Text("name") == SecretNames.RecoveryVolume))
             .Select(static volume => volume.TextOrNull("secret", "secretName"))
             .OfType<string>();
     }

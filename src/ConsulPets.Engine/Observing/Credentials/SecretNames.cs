@@ -32,6 +32,12 @@ internal static class SecretNames
     // agent_recovery, but supports both names.
     public const string RecoveryToken = "agent_master";
 
+    /// <summary>The volume with the Secret <see cref="Recovery"/>.</summary>
+    public const string RecoveryVolume = "recovery-token";
+
+    /// <summary>Returns the name of the Secret with the recovery token for the servers of HashiCorp's chart.</summary>
+    public static string Recovery(string set) => $"{set}-recovery-token";
+
     /// <summary>Returns the name of the Secret that the servers mount.</summary>
     public static string ServerSecrets(string set) => $"{set}-server-secrets";
 

@@ -62,7 +62,10 @@ internal static class ImageCheckPod
                 || volume.Find("secret") is not null
                 || volume.Find("projected") is not null;
             bool isNewConfigMap = configMap is not null && volume.Text("configMap", "name") == configMap.Name();
-            if (canHoldConfiguration && !isNewConfigMap)
+
+            // The update that mounts the recovery token creates its Secret only after this trial.
+            bool isRecoveryToken = volume.Text("name") == SecretNames.RecoveryVolume;
+            if (canHoldConfiguration && !isNewConfigMap && !isRecoveryToken)
             {
                 pod["spec"]!["volumes"]!.AsArray().Add(JsonObject.Create(volume));
                 IEnumerable<JsonElement> mounts = server

@@ -227,8 +227,14 @@ internal sealed record RolloutChange(
         [
             .. pendingChanges.Where(difference => !SpecifiedKeys.Any(key => key.Covers(difference.Key))),
         ];
+
+        // The guard and the probe need new Pods anyway, so they join a change that another tool has written.
+        bool joinsChange =
+            view.Observation.State is null
+            && SpecifiedKeys.All(static key => key == SetupKey.Guard || key == SetupKey.Probe);
         bool continues =
             SpecifiedKeys.Count == 0
+            || joinsChange
             || OperationContinuation.Continues(operation, view.Observation)
             || (
                 unrequestedChanges.Length < pendingChanges.Length

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Management.Automation;
 using ConsulPets.Completion;
-using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Hosting;
@@ -113,14 +112,16 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         bool changesGuard = IsBound(nameof(StartGuard)) && !NeedsGuardPatch(workload);
+        bool needsProbePatch = ReadyWhenVoting && workload is { DeploymentTool: not null, IsPlainChartRelease: false };
         TemplateChange change = PodSettingParameters.ReadForUpdate(this) with
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
-            ReadyWhenVoting = ReadyWhenVoting && workload.DeploymentTool is null,
+            ReadyWhenVoting = ReadyWhenVoting && !needsProbePatch,
+            AddsProbeToken = ReadyWhenVoting && await CheckProbeTokenAsync(cluster, workload),
             HasGuard = changesGuard ? StartGuard.IsPresent : null,
             IsGuardRequested = StartGuard,
         };
-        bool hasPatch = ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload);
+        bool hasPatch = needsProbePatch && await TryWriteProbePatchAsync(cluster, workload);
         if (NeedsGuardPatch(workload))
         {
             await WriteGuardPatchAsync(cluster, workload);
@@ -252,42 +253,5 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         await NotifyAsync($"Only {workload.DeploymentTool} owns the fields of {target} now.{deletionNote}");
         PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(workload, StopToken);
         return observation.Workload;
-    }
-
-    // Returns whether the set needs a patch, because another tool applies it.
-    private async Task<bool> TryWriteProbePatchAsync(ClusterConnection cluster, ObservedWorkload workload)
-    {
-        var probe = new ProbePreparer(cluster, workload);
-        PetSetObservation set = await cluster.Observer.ObserveAsync(
-            workload,
-            new ConsulReadOptions(ToleratesRefusal: true),
-            StopToken
-        );
-        if (await probe.CheckAccessAsync(set, StopToken) == ProbeAccess.Denied)
-        {
-            await WarnAsync(BudgetChecks.MissingToken);
-        }
-
-        string? patch = workload.DeploymentTool is null ? null : await probe.CreatePatchAsync(StopToken);
-        if (patch is null)
-        {
-            return false;
-        }
-
-        string applyCommand = workload.Scope.FormatCommand(
-            $"kubectl patch {KubernetesResource.FromKind(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
-        );
-        string nextStep = workload.GitOpsController is null
-            ? $"To apply it, run: {applyCommand}"
-            : "Add the file to the patches in Git.";
-        string rolloutNote =
-            "With the patch, Kubernetes replaces each Pod as soon as the previous server is a voter again. "
-            + "If the rollout pauses, run Update-ConsulPetSet.";
-        await WriteAsync(patch);
-        await WarnAsync(
-            $"{workload.FullName} is unchanged, because {workload.DeploymentTool} applies it. "
-                + $"Save this patch as probe.yaml. {rolloutNote} {nextStep}"
-        );
-        return true;
     }
 }
