@@ -1,5 +1,4 @@
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -25,21 +24,20 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        (PetSetObservation observation, PetSetSurroundings surroundings) = await ObserveAsync(set, cancellationToken);
-        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(observation, surroundings);
-        foreach (
-            (string name, CheckVerdict verdict) in checks.Where(static check =>
-                check.Verdict.WithheldFixReason is not null
-            )
-        )
+        (PetSetObservation observation, CollectedEvidence evidence) = await ObserveAsync(set, cancellationToken);
+        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(observation, evidence);
+        foreach ((string name, CheckVerdict verdict) in checks)
         {
-            cluster.OnVerbose?.Invoke($"{name}: {verdict.WithheldFixReason}");
+            if ((verdict.Defect?.ToString() ?? verdict.WithheldFixReason) is { } note)
+            {
+                cluster.OnVerbose?.Invoke($"{name}: {SecretPatterns.Hide(note)}");
+            }
         }
 
         return [.. checks.Select(check => PetSetChecks.CreateResult(check.Name, check.Verdict, observation))];
     }
 
-    public async Task<(PetSetObservation Observation, PetSetSurroundings Surroundings)> ObserveAsync(
+    public async Task<(PetSetObservation Observation, CollectedEvidence Evidence)> ObserveAsync(
         ObservedWorkload set,
         CancellationToken cancellationToken
     )
@@ -54,75 +52,33 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
-        PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddNeighborsAsync(
-            observation,
-            cancellationToken
-        );
-        var reader = new DiagnosisReader(cluster, setWithNeighbors);
-        Task<Result<ObservedComponents>> components = new ComponentReader(cluster, observation)
-        {
-            Deep = Deep,
-        }.ReadAsync(cancellationToken);
-        Task<ObservedRelease>? release = set.Release is { } name
-            ? new ReleaseReader(cluster, observation, name).ReadAsync(cancellationToken)
-            : null;
-        PetSetSurroundings surroundings = await reader.ReadSurroundingsAsync(cancellationToken);
-        (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
-        surroundings = surroundings with
-        {
-            Evidence = evidence,
-            Components = await components,
-            Release = release is null ? null : await release,
-        };
-        if (!Deep && evidence.Loss is null)
-        {
-            surroundings = surroundings with
-            {
-                Entries = await DataSurveyor.SurveyEntriesAsync(cluster, observation, cancellationToken),
-            };
-        }
+        observation = await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
+        EvidenceStore store = SetReaders.CreateStore(cluster, observation, timeout: null, cancellationToken, Deep);
 
+        // The search for a cause can end ReadAhead, so the small reads come first.
+        await store.CollectAsync();
+        (observation, Evidence causeFacts) = await new CauseReader(store, observation).DiagnoseAsync();
+        var trials = new TrialReaders(store, observation);
         if (Deep)
         {
-            // Both wait for Pods. Each must have deleted its Pods before an error of the other one ends the command.
-            Task<ObservedStart> coldStart = reader.ProbeColdStartAsync(isDeep: true, cancellationToken);
-            Task<Result<ObservedApplications>> applications = new ApplicationProbe(cluster, observation).RunAsync(
-                cancellationToken
-            );
-            await Task.WhenAll(coldStart, applications);
-            var deepResults = new ObservedDeep
-            {
-                Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
-                Applications = await applications,
-                Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
-                Mesh = await new MeshChecker(cluster).FindFaultsAsync(observation, cancellationToken),
-                LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(
-                    surroundings.Loads.Items,
-                    cancellationToken
-                ),
-            };
-            // The test writes come last, so that the metrics above do not count them.
-            surroundings = surroundings with
-            {
-                ColdStart = await coldStart,
-                Deep = deepResults,
-                WriteProbes = await new WriteProbe(cluster, observation).RunAsync(cancellationToken),
-                Signing = await new SigningProbe(cluster, observation).RunAsync(surroundings.MeshCA, cancellationToken),
-            };
+            trials.AddDeep();
         }
         else if (ColdStart)
         {
-            surroundings = surroundings with
-            {
-                ColdStart = await reader.ProbeColdStartAsync(isDeep: false, cancellationToken),
-            };
+            trials.AddColdStart(isDeep: false);
         }
 
-        return (observation, surroundings);
+        if (!Deep && causeFacts.Loss is null)
+        {
+            trials.AddEntries();
+        }
+
+        CollectedEvidence evidence = await store.CollectAsync();
+        return (observation, evidence.With(SetEvidence.CauseFacts, causeFacts));
     }
 
     public async Task<Cause?> FindCauseAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        (await new DiagnosisReader(cluster, set).DiagnoseAsync(cancellationToken)).Set.Cause;
+        (await new CauseReader(cluster, set, cancellationToken).DiagnoseAsync()).Set.Cause;
 
     /// <summary>Returns an error that shows only a symptom with the cause that the set has now.</summary>
     /// <inheritdoc cref="CauseErrors.Explain"/>

@@ -80,20 +80,19 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         round++;
         if (shouldReadBackups)
         {
-            var reader = new DiagnosisReader(cluster, observation);
+            EvidenceStore store = SetReaders.CreateStore(
+                cluster,
+                observation,
+                EvidenceStore.ShortTimeout,
+                cancellationToken
+            );
             backups = await cluster.ReadOptionalAsync(
                 timeoutToken =>
                     new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, timeoutToken),
                 cancellationToken
             );
-            IReadOnlyList<ObservedCertificate>? caCertificates = await cluster.ReadOptionalAsync(
-                reader.ReadCACertificatesAsync,
-                cancellationToken
-            );
-            IReadOnlyList<ObservedCertificate>? serverCertificates = await cluster.ReadOptionalAsync(
-                reader.ReadCertificatesAsync,
-                cancellationToken
-            );
+            IReadOnlyList<ObservedCertificate>? caCertificates = await store.FindAsync(SetEvidence.CACertificates);
+            IReadOnlyList<ObservedCertificate>? serverCertificates = await store.FindAsync(SetEvidence.Certificates);
 
             // A CA alone would promise years, although the certificate of the servers can have expired.
             certificates = serverCertificates is { Count: > 0 }

@@ -47,10 +47,10 @@ internal sealed class RestoredCA(ClusterConnection cluster, PetSetObservation se
     private async Task<CheckVerdict> FindCauseAsync(SigningTrial trial, CancellationToken cancellationToken)
     {
         var checker = new PetSetChecker(cluster);
-        (PetSetObservation observation, PetSetSurroundings surroundings) = await checker.ObserveAsync(
+        (PetSetObservation observation, CollectedEvidence evidence) = await checker.ObserveAsync(
             set.Workload,
             cancellationToken
         );
-        return MeshCACheck.Run(new CheckSubject(observation, surroundings with { Signing = trial }));
+        return new CheckSubject(observation, evidence.With(SetEvidence.Signing, trial)).Run(MeshCACheck.Run);
     }
 }

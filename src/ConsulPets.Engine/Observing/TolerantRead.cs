@@ -74,6 +74,7 @@ internal static class TolerantRead
         }
     }
 
-    private static Result<T> ToResult<T>(T? value)
+    /// <summary>Returns a value as a result. Null does not apply.</summary>
+    public static Result<T> ToResult<T>(T? value)
         where T : class => value is null ? new(ObservedFailure.NotApplicable) : new(value);
 }

@@ -330,9 +330,8 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
     private async Task<Clues> ReadCluesAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        (PetSetObservation diagnosedSet, Evidence evidence) = await new DiagnosisReader(cluster, set).DiagnoseAsync(
-            cancellationToken
-        );
+        var reader = new CauseReader(cluster, set, cancellationToken);
+        (PetSetObservation diagnosedSet, Evidence evidence) = await reader.DiagnoseAsync();
         return new Clues(diagnosedSet, evidence);
     }
 

@@ -76,7 +76,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         );
         if (!podList.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure))
         {
-            return Report(CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)));
+            return Report(CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)));
         }
 
         if (pods is not [var json])
@@ -99,7 +99,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         if (!services.TryGet(out _, out failure) && pod is { IsInjected: true, ConsulNames: [] })
         {
             // Only its Kubernetes Service has its name in Consul. A wrong guess would look like a missing service.
-            return Report(CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)));
+            return Report(CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)));
         }
 
         if (ServicePodCheck.CheckAnnotatedNames(pod) is { } nameFault)
@@ -249,7 +249,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         {
             return ServiceChecks.CreateResult(
                 ServiceCheckName.Servers,
-                CheckVerdict.Unknown(ServiceChecks.Describe(failure, set)),
+                CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)),
                 set
             );
         }

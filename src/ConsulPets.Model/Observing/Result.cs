@@ -16,6 +16,9 @@ internal sealed record Result<T>
     /// <summary>Why the read has failed. Null if there is a value, or if there was nothing to read.</summary>
     public ObservedFailure? Failure => reason is { IsNotApplicable: false } ? reason : null;
 
+    /// <summary>False if there was nothing to read.</summary>
+    public bool IsApplicable => reason is not { IsNotApplicable: true };
+
     /// <summary>Returns true with the value, or false with the reason why there is none.</summary>
     public bool TryGet([NotNullWhen(true)] out T? value, [NotNullWhen(false)] out ObservedFailure? failure)
     {

@@ -89,25 +89,22 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         }
     }
 
-    public static ReportedSet FromObservation(PetSetObservation observation, PetSetSurroundings surroundings)
+    public static ReportedSet FromObservation(PetSetObservation observation, CollectedEvidence evidence)
     {
-        if (
-            surroundings.Certificates.TryGet(out IReadOnlyList<ObservedCertificate>? certificates, out _)
-            && surroundings.CACertificates.TryGet(out IReadOnlyList<ObservedCertificate>? caCertificates, out _)
-        )
+        IReadOnlyList<ObservedCertificate>? certificates = evidence.Find(SetEvidence.Certificates);
+        if (certificates is not null)
         {
-            certificates = [.. certificates, .. caCertificates];
+            certificates = [.. certificates, .. evidence.Find(SetEvidence.CACertificates) ?? []];
         }
 
-        _ = surroundings.Backups.TryGet(out IReadOnlyList<ObservedBackups>? backups, out _);
-        ConsulPetSetState state = observation.ToState(backups, certificates);
+        ConsulPetSetState state = observation.ToState(evidence.Find(SetEvidence.Backups), certificates);
         ConsulPetSetCheck[] checks =
         [
-            .. PetSetChecks.Run(observation, surroundings).Select(static check => check.WithoutLogs()),
+            .. PetSetChecks.Run(observation, evidence).Select(static check => check.WithoutLogs()),
         ];
         return new ReportedSet(observation.Workload.FullName, checks, state)
         {
-            Nodes = surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _) ? nodes : [],
+            Nodes = evidence.Find(SetEvidence.Nodes) ?? [],
             Claims = observation.Claims,
         };
     }

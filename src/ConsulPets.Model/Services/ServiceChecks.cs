@@ -73,8 +73,8 @@ internal static class ServiceChecks
     {
         CheckVerdict? verdict = failure.ErrorId switch
         {
-            ErrorId.ServerLacksMemory => CheckVerdict.Unknown(Describe(failure, set)),
-            ErrorId.InvalidArgument => CheckVerdict.Failed(Describe(failure, set), null),
+            ErrorId.ServerLacksMemory => CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)),
+            ErrorId.InvalidArgument => CheckVerdict.Failed(CheckEvidence.Describe(failure, set), null),
             _ => null,
         };
         return verdict is null ? null : CreateResult(ServiceCheckName.Registration, verdict, set);
@@ -106,11 +106,6 @@ internal static class ServiceChecks
             },
             set
         );
-
-    public static string Describe(ObservedFailure failure, PetSetObservation set) =>
-        failure.ErrorId == ErrorId.KubernetesForbidden
-            ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
-            : $"{failure.Message} {failure.Advice.Format(set.Workload.Scope)}";
 
     /// <summary>Returns the start of a text on one line.</summary>
     public static string Quote(string text)

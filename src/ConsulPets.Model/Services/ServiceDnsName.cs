@@ -52,7 +52,7 @@ internal sealed partial record ServiceDnsName(string Text, string Service, strin
         if (!view.IsComplete)
         {
             return CheckVerdict.Unknown(
-                ServiceChecks.Describe(ServiceCatalog.DescribeHidden("instances", view.Name), view.Set)
+                CheckEvidence.Describe(ServiceCatalog.DescribeHidden("instances", view.Name), view.Set)
             );
         }
 

@@ -37,7 +37,7 @@ internal sealed record ServiceSelection(IReadOnlyList<string> Names, ConsulPetSe
         if (failure is not null)
         {
             verdict = CheckVerdict.Unknown(
-                $"Some services may not have been checked. {ServiceChecks.Describe(failure, set)}"
+                $"Some services may not have been checked. {CheckEvidence.Describe(failure, set)}"
             );
         }
         else if (pattern.OnlyFailing)

@@ -11,7 +11,7 @@ namespace ConsulPets.Services;
 /// </summary>
 internal sealed class ServiceView
 {
-    private readonly CheckEvidence evidence = new();
+    private readonly CheckEvidence evidence;
     private readonly ServiceResults results;
     private readonly ServiceState service;
 
@@ -19,6 +19,7 @@ internal sealed class ServiceView
     {
         this.results = results;
         service = results.Service;
+        evidence = new(service.Set, CollectedEvidence.Empty);
     }
 
     public PetSetObservation Set => service.Set;
@@ -96,8 +97,7 @@ internal sealed class ServiceView
     public static CheckVerdict Evaluate(ServiceResults results, Func<ServiceView, CheckVerdict> runCheck)
     {
         var view = new ServiceView(results);
-        CheckVerdict verdict = runCheck(view);
-        return view.evidence.Limit(verdict, view.Set);
+        return view.evidence.Run(() => runCheck(view));
     }
 
     public IReadOnlyList<CatalogInstance>? RequireProxies() => evidence.Require(service.Catalog.Proxies);

@@ -176,7 +176,7 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
         {
             FindCause = checker.FindCauseAsync,
             FindUnmanagedCause = (workload, cancellationToken) =>
-                DiagnosisReader.FindUnmanagedCauseAsync(cluster, workload, cancellationToken),
+                new CauseReader(cluster, workload.Set, cancellationToken).FindUnmanagedCauseAsync(workload),
             FindReleaseError = (namespaceName, name, cancellationToken) =>
                 new ReleaseFinder(cluster, namespaceName).FindErrorAsync(name, cancellationToken),
             FindRisks = (set, operation, cancellationToken) =>

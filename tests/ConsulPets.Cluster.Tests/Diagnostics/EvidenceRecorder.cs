@@ -64,9 +64,8 @@ internal static class EvidenceRecorder
             cancellationToken
         );
         var diagnosis = (ITuple)Call(
-            CreateInstance("DiagnosisReader", cluster, observation),
-            "DiagnoseAsync",
-            cancellationToken
+            CreateInstance("CauseReader", cluster, observation, cancellationToken),
+            "DiagnoseAsync"
         );
 
         JsonNode recording = JsonSerializer.SerializeToNode(

@@ -34,26 +34,35 @@ public class SurroundingsTests : FakeClusterTest
             node["status"] = JsonNode.Parse("""{"conditions":[{"type":"Ready","status":"Unknown"}]}""")
         );
 
-        PetSetSurroundings around = await ReadAsync();
+        CollectedEvidence around = await ReadAsync();
 
-        Assert.Equal(new ObservedUpdate("OnDelete", "consul-r1"), around.Update);
-        Assert.Equal((3, true), (around.Autopilot.Require().MinQuorum, around.Autopilot.Require().CleanupDeadServers));
-        ObservedBudget budget = Assert.Single(around.Budgets.Require());
+        Assert.Equal(new ObservedUpdate("OnDelete", "consul-r1"), around.Find(SetEvidence.Update)!);
+        Assert.Equal(
+            (3, true),
+            (
+                around.GetResult(SetEvidence.Autopilot).Require().MinQuorum,
+                around.GetResult(SetEvidence.Autopilot).Require().CleanupDeadServers
+            )
+        );
+        ObservedBudget budget = Assert.Single(around.GetResult(SetEvidence.Budgets).Require().Items);
         Assert.Equal(("consul", null, "1"), (budget.Name, budget.MinAvailable, budget.MaxUnavailable));
         Assert.Equal(
             [("worker-1", true, false), ("worker-2", true, true), ("worker-3", false, false)],
-            around.Nodes.Require().Select(static node => (node.Name, node.Ready, node.Cordoned))
+            around.GetResult(SetEvidence.Nodes).Require().Select(static node => (node.Name, node.Ready, node.Cordoned))
         );
-        Assert.Equal([new ObservedTaint("dedicated", "db", "NoSchedule")], around.Nodes.Require()[1].Taints);
-        Assert.Equal("ssd", around.Placement.NodeSelector["disk"]);
+        Assert.Equal(
+            [new ObservedTaint("dedicated", "db", "NoSchedule")],
+            around.GetResult(SetEvidence.Nodes).Require()[1].Taints
+        );
+        Assert.Equal("ssd", around.Find(SetEvidence.Placement)!.NodeSelector["disk"]);
         Assert.Equal(
             [
                 new ObservedToleration("dedicated", "Equal", "", "NoSchedule"),
                 new ObservedToleration("", "Exists", "", ""),
             ],
-            around.Placement.Tolerations
+            around.Find(SetEvidence.Placement)!.Tolerations
         );
-        LabelSelector term = Assert.Single(around.Placement.NodeAffinity);
+        LabelSelector term = Assert.Single(around.Find(SetEvidence.Placement)!.NodeAffinity);
         Assert.Equal(
             ["zone In a,b", "metadata.name NotIn worker-9"],
             term.Requirements.Select(static demand =>
@@ -109,7 +118,9 @@ public class SurroundingsTests : FakeClusterTest
             expected,
             string.Join(
                 ' ',
-                (await ReadAsync()).Placement.Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")
+                (await ReadAsync())
+                    .Find(SetEvidence.Placement)!
+                    .Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")
             )
         );
     }
@@ -121,10 +132,11 @@ public class SurroundingsTests : FakeClusterTest
     {
         await UseNewClusterAsync(replicas);
         PetSetObservation observation = await Lab.ObserveAsync();
+        EvidenceStore store = CreateStore(observation);
+        await store.ReadAsync(SetEvidence.Components);
         int before = Lab.Server.Requests.Count;
-        var reader = new DiagnosisReader(Lab.Cluster, observation);
-        await reader.ReadSurroundingsAsync(Token);
-        await reader.DiagnoseAsync(Token);
+        await store.CollectAsync();
+        await new CauseReader(store, observation).DiagnoseAsync();
 
         // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration,
         // and revisions. The mesh CA and the Services need two requests each. Each server gets one for df, three
@@ -201,8 +213,8 @@ public class SurroundingsTests : FakeClusterTest
     public async Task Autopilot_is_not_asked_without_a_leader()
     {
         Lab.Set.Consul.Leader = null;
-        PetSetSurroundings around = await ReadAsync();
-        Assert.Equal(ErrorId.NoConsulLeader, around.Autopilot.Failure?.ErrorId);
+        CollectedEvidence around = await ReadAsync();
+        Assert.Equal(ErrorId.NoConsulLeader, around.GetResult(SetEvidence.Autopilot).Failure?.ErrorId);
         Assert.DoesNotContain(Lab.Server.Requests, static request =>
             request.Path.EndsWith("autopilot/configuration", StringComparison.Ordinal)
         );
@@ -218,16 +230,16 @@ public class SurroundingsTests : FakeClusterTest
         Lab.Set.Cluster.Change("default", "poddisruptionbudgets", "all", static budget =>
             budget["spec"]!["selector"] = new JsonObject()
         );
-        PetSetSurroundings around = await ReadAsync();
-        Assert.Equal(covers, around.Budgets.Require().Single().Selector is not null);
-        Assert.Equal(version != "v1", around.BudgetsAreBeta);
+        CollectedEvidence around = await ReadAsync();
+        Assert.Equal(covers, around.GetResult(SetEvidence.Budgets).Require().Items.Single().Selector is not null);
+        Assert.Equal(version != "v1", around.GetResult(SetEvidence.Budgets).Require().AreBeta);
     }
 
     [Fact]
     public async Task Cluster_without_the_policy_API_has_no_budgets()
     {
         Lab.Set.Cluster.Groups.Remove("policy");
-        Assert.Empty((await ReadAsync()).Budgets.Require());
+        Assert.Empty((await ReadAsync()).GetResult(SetEvidence.Budgets).Require().Items);
     }
 
     [Fact]
@@ -235,9 +247,7 @@ public class SurroundingsTests : FakeClusterTest
     {
         PetSetObservation observation = await Lab.ObserveAsync();
         Lab.Set.Cluster.Remove("default", "statefulsets", "consul");
-        await FailsAsync(ErrorId.PetSetNotFound, () =>
-            new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token)
-        );
+        await FailsAsync(ErrorId.PetSetNotFound, () => CreateStore(observation).CollectAsync());
     }
 
     [Fact]
@@ -262,15 +272,14 @@ public class SurroundingsTests : FakeClusterTest
         );
     }
 
-    private async Task<PetSetSurroundings> ReadAsync() =>
-        await new DiagnosisReader(Lab.Cluster, await Lab.ObserveAsync()).ReadSurroundingsAsync(Token);
+    private EvidenceStore CreateStore(PetSetObservation observation) =>
+        SetReaders.CreateStore(Lab.Cluster, observation, timeout: null, Token);
+
+    private async Task<CollectedEvidence> ReadAsync() => await CreateStore(await Lab.ObserveAsync()).CollectAsync();
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync()
     {
         PetSetObservation observation = await Lab.ObserveAsync(new ConsulReadOptions(ToleratesRefusal: true));
-        return PetSetChecks.Run(
-            observation,
-            await new DiagnosisReader(Lab.Cluster, observation).ReadSurroundingsAsync(Token)
-        );
+        return PetSetChecks.Run(observation, await CreateStore(observation).CollectAsync());
     }
 }

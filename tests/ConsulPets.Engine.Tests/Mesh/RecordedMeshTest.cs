@@ -58,17 +58,8 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     {
         MeshFaults faults = await FindFaultsAsync();
         DateTimeOffset now = faults.View.Injectors.FirstOrDefault()?.Started?.AddMinutes(minutes) ?? faults.View.Taken;
-        var surroundings = new PetSetSurroundings
-        {
-            Update = null!,
-            Placement = null!,
-            Nodes = new(ObservedFailure.NotApplicable),
-            Budgets = new(ObservedFailure.NotApplicable),
-            Autopilot = new(ObservedFailure.NotApplicable),
-            Bootstrap = new(ObservedFailure.NotApplicable),
-            Deep = new() { Mesh = faults with { View = faults.View with { Taken = now } } },
-        };
-        return MeshCheck.Run(new(await Lab.ObserveAsync(), surroundings));
+        faults = faults with { View = faults.View with { Taken = now } };
+        return MeshCheck.Run(new(await Lab.ObserveAsync(), CollectedEvidence.Empty.With(SetEvidence.Mesh, faults)));
     }
 
     private static JsonNode Load(string name) =>

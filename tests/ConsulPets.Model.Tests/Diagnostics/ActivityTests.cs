@@ -26,12 +26,8 @@ public class ActivityTests
         string expected
     )
     {
-        CheckInput input = Healthy.WithSurroundings(read =>
-            read with
-            {
-                Loads = new(Loads(900)),
-                Activity = new() { LaterLoads = new(Loads(later)) },
-            }
+        CheckInput input = Healthy.WithEvidence(read =>
+            read.With(SetEvidence.Loads, new(Loads(900))).With(SetEvidence.LaterLoads, new(Loads(later)))
         );
 
         Assert.Matches($"^Writes: {expected}", $"{input.Run()[0]}");
@@ -115,15 +111,12 @@ public class ActivityTests
             "[ERROR] agent.server: error managing peering stream: peer_id=a1 error=\"connection refused\"",
             64
         );
-        var activity = new ObservedActivity
-        {
-            Peerings = new([new("a1", "east", state, ["10.0.0.1:8503"]) { WasConnected = wasConnected }]),
-        };
-
-        Assert.Matches(
-            expected,
-            $"{Healthy.WithSurroundings(read => read with { Serving = log, Activity = activity })["Peerings"]}"
+        ObservedPeering peering = new("a1", "east", state, ["10.0.0.1:8503"]) { WasConnected = wasConnected };
+        CheckInput input = Healthy.WithEvidence(read =>
+            read.With(SetEvidence.Serving, log).WithResult(SetEvidence.Peerings, new([peering]))
         );
+
+        Assert.Matches(expected, $"{input["Peerings"]}");
     }
 
     [Fact]
@@ -170,10 +163,10 @@ public class ActivityTests
 
         Assert.Matches(
             expected,
-            $"{Healthy.WithSurroundings(read => read with { Serving = GivenLog.Of("consul-2", lines) })["Members"]}"
+            $"{Healthy.WithEvidence(read => read.With(SetEvidence.Serving, GivenLog.Of("consul-2", lines)))["Members"]}"
         );
     }
 
     private static CheckInput Elections(ObservedServing serving) =>
-        Healthy.WithSurroundings(read => read with { Activity = new() { ElectionLogs = serving.Logs } });
+        Healthy.WithEvidence(read => read.With(SetEvidence.ElectionLogs, serving.Logs));
 }

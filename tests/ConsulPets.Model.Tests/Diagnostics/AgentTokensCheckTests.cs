@@ -8,18 +8,15 @@ public class AgentTokensCheckTests
 {
     private static readonly CheckInput Incomplete = CheckInput
         .Healthy()
-        .WithSurroundings(static s =>
-            s with
-            {
-                Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
-            }
+        .WithEvidence(static s =>
+            s.WithResult(
+                SetEvidence.Catalog,
+                new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)])
+            )
         );
 
-    private static readonly CheckInput Rejected = Incomplete.WithSurroundings(static s =>
-        s with
-        {
-            Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5),
-        }
+    private static readonly CheckInput Rejected = Incomplete.WithEvidence(static s =>
+        s.With(SetEvidence.Serving, GivenLog.Of("consul-1", GivenLog.Blocked, 5))
     );
 
     // An agent completes its entry at its next full sync.
@@ -31,7 +28,7 @@ public class AgentTokensCheckTests
     public void Rejection_that_has_not_recurred_is_not_a_missing_token()
     {
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, 60);
-        CheckInput input = Incomplete.WithSurroundings(surroundings => surroundings with { Serving = log });
+        CheckInput input = Incomplete.WithEvidence(read => read.With(SetEvidence.Serving, log));
         Assert.Equal(CheckResult.Skipped, input["AgentTokens"].Result);
     }
 
@@ -40,11 +37,8 @@ public class AgentTokensCheckTests
     {
         var job = new ObservedComponent(new("Job", "default", "acl-init"), ObservedComponent.AclJob, []);
 
-        ConsulPetSetCheck finding = Rejected.WithSurroundings(around =>
-            around with
-            {
-                Components = new(new ObservedComponents([job])),
-            }
+        ConsulPetSetCheck finding = Rejected.WithEvidence(around =>
+            around.WithResult(SetEvidence.Components, new(new ObservedComponents([job])))
         )["AgentTokens"];
 
         Assert.EndsWith("has not completed.", finding.Detail, StringComparison.Ordinal);
@@ -80,7 +74,9 @@ public class AgentTokensCheckTests
             result,
             CheckInput
                 .Healthy()
-                .WithSurroundings(s => s with { Catalog = new([]), Serving = log })["AgentTokens"]
+                .WithEvidence(s => s.WithResult(SetEvidence.Catalog, new([])).With(SetEvidence.Serving, log))[
+                    "AgentTokens"
+                ]
                 .Result
         );
     }
@@ -112,7 +108,7 @@ public class AgentTokensCheckTests
                     }
                 )
             )
-            .WithSurroundings(s => s with { Serving = log with { ClientService = clientService } });
+            .WithEvidence(s => s.With(SetEvidence.Serving, log with { ClientService = clientService }));
         Assert.Equal(hasFix, input["AgentTokens"].Fix is not null);
     }
 
@@ -144,12 +140,9 @@ public class AgentTokensCheckTests
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(s =>
-                s with
-                {
-                    Catalog = readsCatalog ? new([]) : new(ObservedFailure.NotApplicable),
-                    Serving = log,
-                }
+            .WithEvidence(s =>
+                s.WithResult(SetEvidence.Catalog, readsCatalog ? new([]) : new(ObservedFailure.NotApplicable))
+                    .With(SetEvidence.Serving, log)
             );
         Assert.Equal(result, input["AgentTokens"].Result);
     }

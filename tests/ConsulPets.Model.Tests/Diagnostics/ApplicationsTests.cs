@@ -64,15 +64,16 @@ public sealed class ApplicationsTests
                 new("c", "app", "agent-1", true),
             ]),
         };
-        var deep = new ObservedDeep
-        {
-            Applications = new(Seen(new EndpointResult(Http, EndpointOutcome.Answered))),
-            Discovery = discovery,
-        };
+        ObservedApplications applications = Seen(new EndpointResult(Http, EndpointOutcome.Answered));
 
         ConsulPetSetCheck first = CheckInput
             .Healthy()
-            .WithSurroundings(around => around with { Deep = deep })
+            .WithEvidence(around =>
+                around
+                    .WithDeep()
+                    .WithResult(SetEvidence.Applications, new(applications))
+                    .With(SetEvidence.Discovery, discovery)
+            )
             .Run()
             .First(static check => check.Result == CheckResult.Passed);
 
@@ -88,11 +89,8 @@ public sealed class ApplicationsTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(static around =>
-                around with
-                {
-                    Deep = new() { Applications = new(CheckInput.Forbidden) },
-                }
+            .WithEvidence(static around =>
+                around.WithDeep().WithResult(SetEvidence.Applications, new(CheckInput.Forbidden))
             );
 
         Assert.False(PetSetChecks.IsSuccess([input["Applications"]]));
@@ -179,10 +177,7 @@ public sealed class ApplicationsTests
         new([Client]) { PublishedService = Client.Name, Results = results };
 
     private static ConsulPetSetCheck Check(ObservedApplications applications, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).WithSurroundings(around =>
-            around with
-            {
-                Deep = new() { Applications = new(applications) },
-            }
+        (input ?? CheckInput.Healthy()).WithEvidence(around =>
+            around.WithDeep().WithResult(SetEvidence.Applications, new(applications))
         )["Applications"];
 }

@@ -1,4 +1,5 @@
 using ConsulPets.Backups;
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -214,11 +215,11 @@ public class BackupChecksTests
         (ObservedBackups? backups, CheckResult result, string detail, string? fix) = Cases[name];
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .WithSurroundings(around =>
-                around with
-                {
-                    Backups = new Result<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]),
-                }
+            .WithEvidence(around =>
+                around.WithResult(
+                    SetEvidence.Backups,
+                    new Result<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups])
+                )
             )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
         Assert.Contains(detail, check.Detail, StringComparison.Ordinal);
@@ -229,11 +230,8 @@ public class BackupChecksTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(static around =>
-                around with
-                {
-                    Backups = new Result<IReadOnlyList<ObservedBackups>>(CheckInput.Forbidden),
-                }
+            .WithEvidence(static around =>
+                around.WithResult(SetEvidence.Backups, new Result<IReadOnlyList<ObservedBackups>>(CheckInput.Forbidden))
             );
         Assert.Equal(CheckResult.Skipped, input[Check].Result);
     }

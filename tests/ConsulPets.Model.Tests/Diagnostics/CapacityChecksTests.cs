@@ -18,13 +18,10 @@ public class CapacityChecksTests
         var failure = new ObservedFailure(error, "It failed", "Ask");
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(s =>
-                s with
-                {
-                    Disks = new([]) { Unread = [new("consul-0", failure)] },
-                    Loads = new([]) { Unread = [new("consul-0", failure)] },
-                    MeshCA = new(failure),
-                }
+            .WithEvidence(s =>
+                s.With(SetEvidence.Disks, new([]) { Unread = [new("consul-0", failure)] })
+                    .With(SetEvidence.Loads, new([]) { Unread = [new("consul-0", failure)] })
+                    .WithResult(SetEvidence.MeshCA, new(failure))
             );
         Assert.All(Checks, name =>
             Assert.Equal(
@@ -50,7 +47,7 @@ public class CapacityChecksTests
         Assert.Equal(
             result,
             Disk(size, free)
-                .WithSurroundings(s => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi)]) })["Disk"]
+                .WithEvidence(s => s.With(SetEvidence.Loads, new([new("consul-0", heap * Mi, heap * Mi)])))["Disk"]
                 .Result
         );
 
@@ -113,12 +110,9 @@ public class CapacityChecksTests
         Assert.Equal(
             CheckResult.Passed,
             input
-                .WithSurroundings(static s =>
-                    s with
-                    {
-                        Limits = new(MemoryLimit: 560 * Mi),
-                        Loads = new([new("consul-1", 400 * Mi, 523 * Mi)]),
-                    }
+                .WithEvidence(static s =>
+                    s.With(SetEvidence.Limits, new(MemoryLimit: 560 * Mi))
+                        .With(SetEvidence.Loads, new([new("consul-1", 400 * Mi, 523 * Mi)]))
                 )["Memory"]
                 .Result
         );
@@ -151,13 +145,10 @@ public class CapacityChecksTests
     )
     {
         var log = new LeaderLog(writes, TrailingLogs: 10_240, LastIndex: 115_000, SnapshotIndex: 100_000, age);
-        PetSetSurroundings Loaded(PetSetSurroundings s) =>
-            s with
-            {
-                Loads = new([new("consul-0", heap * Mi, heap * Mi, log)]),
-            };
-        Assert.Equal(result, CheckInput.Healthy().WithSurroundings(Loaded)["CatchUp"].Result);
-        Assert.Equal(CheckResult.Skipped, CheckInput.Healthy(1).WithSurroundings(Loaded)["CatchUp"].Result);
+        CollectedEvidence Loaded(CollectedEvidence s) =>
+            s.With(SetEvidence.Loads, new([new("consul-0", heap * Mi, heap * Mi, log)]));
+        Assert.Equal(result, CheckInput.Healthy().WithEvidence(Loaded)["CatchUp"].Result);
+        Assert.Equal(CheckResult.Skipped, CheckInput.Healthy(1).WithEvidence(Loaded)["CatchUp"].Result);
     }
 
     [Theory]
@@ -193,33 +184,32 @@ public class CapacityChecksTests
         CheckInput
             .Healthy()
             .WithObservation(static set => set.Pod("consul-1", static pod => pod with { DataClaim = "data-consul-1" }))
-            .WithSurroundings(s =>
-                s with
-                {
-                    Limits = new(Storage: 10_240 * Mi),
-                    Disks = new([
-                        new("consul-0", "/consul/data", size * Mi, size * Mi),
-                        new("consul-1", "/consul/data", size * Mi, free * Mi, isDataFolder),
-                    ]),
-                }
+            .WithEvidence(s =>
+                s.With(SetEvidence.Limits, new(Storage: 10_240 * Mi))
+                    .With(
+                        SetEvidence.Disks,
+                        new([
+                            new("consul-0", "/consul/data", size * Mi, size * Mi),
+                            new("consul-1", "/consul/data", size * Mi, free * Mi, isDataFolder),
+                        ])
+                    )
             );
 
     private static ConsulPetSetCheck Memory(long heap, long reserved, ObservedLimits limits) =>
         CheckInput
             .Healthy()
-            .WithSurroundings(s =>
-                s with
-                {
-                    Limits = limits,
-                    Loads = new([new("consul-0", Mi, Mi), new("consul-1", heap * Mi, reserved * Mi)]),
-                }
+            .WithEvidence(s =>
+                s.With(SetEvidence.Limits, limits)
+                    .With(SetEvidence.Loads, new([new("consul-0", Mi, Mi), new("consul-1", heap * Mi, reserved * Mi)]))
             )["Memory"];
 
     private static MeshCertificate Certificate(string key, int daysLeft, int days) =>
         new(key, Given.Now.AddDays(daysLeft - days), Given.Now.AddDays(daysLeft));
 
     private static ConsulPetSetCheck Mesh(MeshCertificate root, params MeshCertificate[] intermediates) =>
-        CheckInput.Healthy().WithSurroundings(s => s with { MeshCA = new(new ObservedMeshCA(root, intermediates)) })[
+        CheckInput
+            .Healthy()
+            .WithEvidence(s => s.WithResult(SetEvidence.MeshCA, new(new ObservedMeshCA(root, intermediates))))[
             "MeshCA"
         ];
 }

@@ -4,8 +4,8 @@ using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
-/// <summary>A pet set with its surroundings, and methods that return a copy with a problem.</summary>
-internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundings Surroundings)
+/// <summary>A pet set with its evidence, and methods that return a copy with a problem.</summary>
+internal sealed record CheckInput(PetSetObservation Observation, CollectedEvidence Evidence)
 {
     public static readonly ObservedFailure Forbidden = new(
         ErrorId.KubernetesForbidden,
@@ -21,24 +21,25 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
     public static CheckInput Of(PetSetObservation observation) =>
         new(
             observation,
-            new PetSetSurroundings
-            {
-                Update = new ObservedUpdate("RollingUpdate", observation.Workload.UpdateRevision),
-                Placement = new ObservedPlacement
-                {
-                    Rules = [new SpreadingRule(SpreadingForm.Preferred, "kubernetes.io/hostname")],
-                },
-                Nodes = new Result<IReadOnlyList<ObservedNode>>([
-                    .. Enumerable
-                        .Range(1, Math.Max(3, observation.Workload.Replicas))
-                        .Select(static number => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{number}"))),
-                ]),
-                Budgets = new Result<IReadOnlyList<ObservedBudget>>([Budget("consul", maxUnavailable: "1")]),
-                Autopilot = new Result<AutopilotConfiguration>(
+            CollectedEvidence
+                .Empty.With(SetEvidence.Update, new("RollingUpdate", observation.Workload.UpdateRevision))
+                .With(SetEvidence.Placement, new() { Rules = [new(SpreadingForm.Preferred, "kubernetes.io/hostname")] })
+                .With(SetEvidence.Nodes, CreateNodes(Math.Max(3, observation.Workload.Replicas)))
+                .With(SetEvidence.Budgets, new([Budget("consul", maxUnavailable: "1")]))
+                .With(
+                    SetEvidence.Autopilot,
                     CreateAutopilotConfiguration((observation.Workload.Replicas / 2) + 1, cleansUp: true)
-                ),
-                Bootstrap = new Result<ObservedBootstrap>(new ObservedBootstrap([observation.Workload.Replicas], null)),
-            }
+                )
+                .With(SetEvidence.Bootstrap, new([observation.Workload.Replicas], null))
+                .With(SetEvidence.Backups, [])
+                .With(SetEvidence.Certificates, [])
+                .With(SetEvidence.CACertificates, [])
+                .With(SetEvidence.Rotations, new())
+                .With(SetEvidence.Serving, new())
+                .With(SetEvidence.Limits, new())
+                .With(SetEvidence.Disks, new([]))
+                .With(SetEvidence.Loads, new([]))
+                .With(SetEvidence.ElectionLogs, new([]))
         );
 
     public static ObservedNode Node(string name) =>
@@ -69,64 +70,53 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
             Observation = change(Observation),
         };
 
-    public CheckInput WithSurroundings(Func<PetSetSurroundings, PetSetSurroundings> change) =>
+    public CheckInput WithEvidence(Func<CollectedEvidence, CollectedEvidence> change) =>
         this with
         {
-            Surroundings = change(Surroundings),
+            Evidence = change(Evidence),
         };
 
     public CheckInput Nodes(Func<ObservedNode, ObservedNode?> change) =>
-        WithSurroundings(surroundings =>
-            surroundings with
-            {
-                Nodes = new Result<IReadOnlyList<ObservedNode>>([
-                    .. surroundings.Nodes.Require().Select(change).OfType<ObservedNode>(),
-                ]),
-            }
+        WithEvidence(read =>
+            read.WithResult(
+                SetEvidence.Nodes,
+                new Result<IReadOnlyList<ObservedNode>>([
+                    .. read.GetResult(SetEvidence.Nodes).Require().Select(change).OfType<ObservedNode>(),
+                ])
+            )
         );
 
     public CheckInput NoNodes() =>
-        WithSurroundings(static surroundings =>
-            surroundings with
-            {
-                Nodes = new Result<IReadOnlyList<ObservedNode>>(Forbidden),
-            }
+        WithEvidence(static read =>
+            read.WithResult(SetEvidence.Nodes, new Result<IReadOnlyList<ObservedNode>>(Forbidden))
         );
 
     public CheckInput WithSpreading(params SpreadingRule[] rules) =>
-        WithSurroundings(surroundings =>
-            surroundings with
-            {
-                Placement = surroundings.Placement with { Rules = rules },
-            }
+        WithEvidence(read =>
+            read.With(SetEvidence.Placement, read.Find(SetEvidence.Placement)! with { Rules = rules })
         );
 
     public CheckInput Budgets(params ObservedBudget[] budgets) =>
-        WithSurroundings(surroundings =>
-            surroundings with
-            {
-                Budgets = new Result<IReadOnlyList<ObservedBudget>>(budgets),
-            }
-        );
+        WithEvidence(read => read.WithResult(SetEvidence.Budgets, new(new ObservedBudgets(budgets))));
 
     public CheckInput MinQuorum(int number, bool cleansUp = true) =>
-        WithSurroundings(surroundings =>
-            surroundings with
-            {
-                Autopilot = new Result<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp)),
-            }
+        WithEvidence(read =>
+            read.WithResult(
+                SetEvidence.Autopilot,
+                new Result<AutopilotConfiguration>(CreateAutopilotConfiguration(number, cleansUp))
+            )
         );
 
     public CheckInput Bootstrap(int[] configured, int? argument) =>
-        WithSurroundings(surroundings =>
-            surroundings with
-            {
-                Bootstrap = new Result<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
-            }
+        WithEvidence(read =>
+            read.WithResult(
+                SetEvidence.Bootstrap,
+                new Result<ObservedBootstrap>(new ObservedBootstrap(configured, argument))
+            )
         );
 
     public CheckInput Strategy(string strategy, string? current = "new") =>
-        WithSurroundings(surroundings => surroundings with { Update = new ObservedUpdate(strategy, current) });
+        WithEvidence(read => read.With(SetEvidence.Update, new ObservedUpdate(strategy, current)));
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
@@ -155,29 +145,46 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
                     }
                 )
             )
-            .WithSurroundings(surroundings =>
-                surroundings with
-                {
-                    Certificates = new([
-                        .. Observation.Pods.Select(pod => new ObservedCertificate(
-                            pod.Name,
-                            Observation.ObservedAt.AddDays(days)
-                        )),
-                    ]),
-                    CACertificates = new([
-                        new ObservedCertificate("CN=Consul CA", Observation.ObservedAt.AddDays(daysOfCA)),
-                    ]),
-                }
+            .WithEvidence(read =>
+                read.WithResult(
+                        SetEvidence.Certificates,
+                        new([
+                            .. Observation.Pods.Select(pod => new ObservedCertificate(
+                                pod.Name,
+                                Observation.ObservedAt.AddDays(days)
+                            )),
+                        ])
+                    )
+                    .WithResult(
+                        SetEvidence.CACertificates,
+                        new([new ObservedCertificate("CN=Consul CA", Observation.ObservedAt.AddDays(daysOfCA))])
+                    )
             );
 
     /// <summary>Adds the cause, as the commands do.</summary>
     public CheckInput Diagnosed(Evidence? evidence = null) =>
         WithObservation(set => set with { Cause = Causes.Find(set, evidence ?? new()) })
-            .WithSurroundings(surroundings => surroundings with { Evidence = evidence ?? new() });
+            .WithEvidence(read => read.With(SetEvidence.CauseFacts, evidence ?? new()));
 
-    public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Observation, Surroundings);
+    /// <summary>Returns the verdicts, and fails the test if a check throws.</summary>
+    public IReadOnlyList<(string Name, CheckVerdict Verdict)> Evaluate()
+    {
+        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(Observation, Evidence);
+        Assert.All(checks, static check => Assert.Null(check.Verdict.Defect));
+        return checks;
+    }
+
+    public IReadOnlyList<ConsulPetSetCheck> Run() =>
+        [.. Evaluate().Select(check => PetSetChecks.CreateResult(check.Name, check.Verdict, Observation))];
 
     public ConsulPetSetCheck this[string check] => Run().Single(candidate => candidate.Name == check);
+
+    private static ObservedNode[] CreateNodes(int count) =>
+        [
+            .. Enumerable
+                .Range(1, count)
+                .Select(static number => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{number}"))),
+        ];
 
     private static PetSetObservation PlaceOnSeparateNodes(PetSetObservation observation)
     {
@@ -208,4 +215,11 @@ internal sealed record CheckInput(PetSetObservation Observation, PetSetSurroundi
             CleanupDeadServers = cleansUp,
             MinQuorum = minQuorum,
         };
+}
+
+internal static class GivenEvidence
+{
+    /// <summary>Adds what -Deep reads, with nothing in it.</summary>
+    public static CollectedEvidence WithDeep(this CollectedEvidence evidence) =>
+        evidence.With(SetEvidence.Data, new()).With(SetEvidence.Discovery, new());
 }

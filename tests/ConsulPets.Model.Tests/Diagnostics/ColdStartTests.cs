@@ -177,7 +177,7 @@ public sealed class ColdStartTests
         };
         ConsulPetSetCheck check = Check(
             denied,
-            CheckInput.Healthy().WithSurroundings(around => around with { Deep = deep ? new() : null })
+            CheckInput.Healthy().WithEvidence(around => deep ? around.WithDeep() : around)
         );
         var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
 
@@ -197,7 +197,7 @@ public sealed class ColdStartTests
         CheckInput input = CheckInput
             .HealthyDaemonSet()
             .WithObservation(static set => set.Workload(static workload => workload with { IsCreatedByModule = true }))
-            .WithSurroundings(around => around with { Deep = deep ? new() : null });
+            .WithEvidence(around => deep ? around.WithDeep() : around);
 
         ConsulPetSetCheck check = Check(Sound with { TemporaryData = "/consul/data", JoinAddresses = [] }, input);
 
@@ -223,7 +223,7 @@ public sealed class ColdStartTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(static around => around with { Nodes = new(CheckInput.Forbidden) });
+            .WithEvidence(static around => around.WithResult(SetEvidence.Nodes, new(CheckInput.Forbidden)));
 
         Assert.Matches("^A trial Pod started.*Not checked: whether the nodes", Check(Sound, input).Detail);
     }
@@ -297,5 +297,5 @@ public sealed class ColdStartTests
     }
 
     private static ConsulPetSetCheck Check(ObservedStart start, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).WithSurroundings(around => around with { ColdStart = start })["ColdStart"];
+        (input ?? CheckInput.Healthy()).WithEvidence(around => around.With(SetEvidence.ColdStart, start))["ColdStart"];
 }

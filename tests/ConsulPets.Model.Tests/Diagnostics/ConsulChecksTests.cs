@@ -113,11 +113,11 @@ public class ConsulChecksTests
         ),
         ["another gossip key in the Secret"] = (
             static a =>
-                a.WithSurroundings(static s =>
-                    s with
-                    {
-                        GossipKeys = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Key, Key, null)])),
-                    }
+                a.WithEvidence(static s =>
+                    s.WithResult(
+                        SetEvidence.GossipKeys,
+                        new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Key, Key, null)]))
+                    )
                 ),
             "GossipKey",
             CheckResult.Failed,
@@ -126,12 +126,12 @@ public class ConsulChecksTests
         ),
         ["server without an agent token"] = (
             static a =>
-                a.WithSurroundings(static s =>
-                    s with
-                    {
-                        Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
-                        Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5),
-                    }
+                a.WithEvidence(static s =>
+                    s.WithResult(
+                            SetEvidence.Catalog,
+                            new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)])
+                        )
+                        .With(SetEvidence.Serving, GivenLog.Of("consul-1", GivenLog.Blocked, 5))
                 ),
             "AgentTokens",
             CheckResult.Warning,
@@ -306,13 +306,11 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
             .WithObservation(static observation => observation.NoConsul("refused"))
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Autopilot = new Result<AutopilotConfiguration>(
-                        new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
-                    ),
-                }
+            .WithEvidence(static s =>
+                s.WithResult(
+                    SetEvidence.Autopilot,
+                    new Result<AutopilotConfiguration>(new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait"))
+                )
             )
             .Run();
         Dictionary<string, CheckResult> results = checks.ToDictionary(
@@ -332,17 +330,17 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
             .WithObservation(static observation => observation.Denied())
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Autopilot = new Result<AutopilotConfiguration>(
+            .WithEvidence(static s =>
+                s.WithResult(
+                    SetEvidence.Autopilot,
+                    new Result<AutopilotConfiguration>(
                         new ObservedFailure(
                             ErrorId.ConsulPermissionDenied,
                             "Permission denied",
                             "Specify a token with the permission operator:read."
                         )
-                    ),
-                }
+                    )
+                )
             )
             .Run();
         Assert.Equal(
@@ -372,11 +370,11 @@ public class ConsulChecksTests
         [
             .. CheckInput
                 .Healthy()
-                .WithSurroundings(static around =>
-                    around with
-                    {
-                        Nodes = new(new ObservedFailure(ErrorId.ConnectionLost, "It failed", "Retry")),
-                    }
+                .WithEvidence(static around =>
+                    around.WithResult(
+                        SetEvidence.Nodes,
+                        new(new ObservedFailure(ErrorId.ConnectionLost, "It failed", "Retry"))
+                    )
                 )
                 .Budgets()
                 .WithObservation(static observation =>

@@ -143,7 +143,7 @@ public class DataCheckTests
         DataSurvey survey = Survey(3) with { Failure = new(error, "Problem.", "Retry.") };
 
         ConsulPetSetCheck check = PetSetChecks
-            .Run(input.Observation, input.Surroundings with { Entries = survey })
+            .Run(input.Observation, input.Evidence.With(SetEvidence.Entries, survey))
             .Single(static check => check.Name == DataCheck.Name);
 
         Assert.Equal(result, check.Result);
@@ -168,7 +168,7 @@ public class DataCheckTests
     {
         var input = CheckInput.Of(set ?? Given.Healthy());
         return PetSetChecks
-            .Run(input.Observation, input.Surroundings with { Deep = new() { Data = survey } })
+            .Run(input.Observation, input.Evidence.WithDeep().With(SetEvidence.Data, survey))
             .Single(static check => check.Name == DataCheck.Name);
     }
 }

@@ -19,14 +19,12 @@ public class GossipKeyCheckTests
         );
         CheckInput input = CheckInput
             .Healthy()
-            .WithSurroundings(surroundings =>
-                surroundings with
-                {
-                    GossipKeys = new(
-                        new ObservedFailure(ErrorId.ConsulRequestFailed, $"dc1 (LAN) error: {error}", "Retry.")
-                    ),
-                    Components = new(new ObservedComponents([agents])),
-                }
+            .WithEvidence(read =>
+                read.WithResult(
+                        SetEvidence.GossipKeys,
+                        new(new ObservedFailure(ErrorId.ConsulRequestFailed, $"dc1 (LAN) error: {error}", "Retry."))
+                    )
+                    .WithResult(SetEvidence.Components, new(new ObservedComponents([agents])))
             );
 
         Assert.Equal(result, input["GossipKey"].Result);

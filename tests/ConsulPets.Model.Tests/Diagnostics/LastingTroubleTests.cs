@@ -219,7 +219,7 @@ public sealed class LastingTroubleTests
         CheckInput input = CheckInput.Healthy().WithObservation(static set => set.Outdated("consul-0"));
 
         CheckVerdict update = PetSetChecks
-            .Evaluate(input.Observation, input.Surroundings)
+            .Evaluate(input.Observation, input.Evidence)
             .Single(static check => check.Name == "Update")
             .Verdict;
 

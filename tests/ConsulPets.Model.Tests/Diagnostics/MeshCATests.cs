@@ -172,7 +172,7 @@ public sealed class MeshCATests
     {
         SigningTrial trial = Try(Error(Rejected)) with { Settings = Settings($"vault {setting}=a") };
         CheckInput input = CheckInput.Healthy();
-        CheckVerdict finding = MeshCACheck.Run(new(input.Observation, input.Surroundings with { Signing = trial }));
+        CheckVerdict finding = MeshCACheck.Run(new(input.Observation, input.Evidence.With(SetEvidence.Signing, trial)));
 
         Assert.Matches(expected, RestoredCARules.DescribeFault(finding, input.Observation.Workload, keepsSettings));
     }
@@ -206,13 +206,10 @@ public sealed class MeshCATests
         return CheckInput
             .Healthy()
             .WithObservation(set => set.Reporting(_ => new() { ["LogLevel"] = level }))
-            .WithSurroundings(surroundings =>
-                surroundings with
-                {
-                    MeshCA = new(new ObservedMeshCA(root, [])),
-                    Signing = trial,
-                    Serving = log ?? new(),
-                }
+            .WithEvidence(read =>
+                read.WithResult(SetEvidence.MeshCA, new(new ObservedMeshCA(root, [])))
+                    .With(SetEvidence.Signing, trial)
+                    .With(SetEvidence.Serving, log ?? new())
             )["MeshCA"];
     }
 }

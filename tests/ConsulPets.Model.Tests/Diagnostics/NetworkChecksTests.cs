@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -33,7 +34,7 @@ public class NetworkChecksTests
         Assert.Equal(status, wan.ToDatacenter("dc2", null).Wan);
         Assert.Equal(
             result,
-            CheckInput.Healthy().WithSurroundings(around => around with { Wan = new(wan) })["Wan"].Result
+            CheckInput.Healthy().WithEvidence(around => around.WithResult(SetEvidence.Wan, new(wan)))["Wan"].Result
         );
     }
 
@@ -63,9 +64,9 @@ public class NetworkChecksTests
             Leaderless = ["dc2"],
         };
 
-        ConsulPetSetCheck check = CheckInput.Healthy().WithSurroundings(around => around with { Wan = new(wan) })[
-            "Wan"
-        ];
+        ConsulPetSetCheck check = CheckInput
+            .Healthy()
+            .WithEvidence(around => around.WithResult(SetEvidence.Wan, new(wan)))["Wan"];
 
         Assert.Matches("Warning: Gossip reaches dc2, but its servers have no leader", $"{check}");
     }

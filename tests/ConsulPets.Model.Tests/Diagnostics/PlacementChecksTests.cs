@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using static ConsulPets.Model.Tests.Diagnostics.GivenProblem;
 
@@ -139,7 +140,7 @@ public class PlacementChecksTests
             null
         ),
         ["no budget on Kubernetes 1.20"] = (
-            static a => a.Budgets().WithSurroundings(static s => s with { BudgetsAreBeta = true }),
+            static a => a.Budgets().WithEvidence(static s => s.With(SetEvidence.Budgets, new([], AreBeta: true))),
             "Budget",
             CheckResult.Warning,
             "no disruption budget",
@@ -203,7 +204,9 @@ public class PlacementChecksTests
         ),
         ["unreadable budgets"] = (
             static a =>
-                a.WithSurroundings(static s => s with { Budgets = new(CannotList("poddisruptionbudgets.policy")) }),
+                a.WithEvidence(static s =>
+                    s.WithResult(SetEvidence.Budgets, new(CannotList("poddisruptionbudgets.policy")))
+                ),
             "Budget",
             CheckResult.Skipped,
             "poddisruptionbudgets.policy",
@@ -253,14 +256,14 @@ public class PlacementChecksTests
             .Healthy()
             .WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
             .Nodes(static node => node with { Taints = [new("dedicated", "db", "NoSchedule")] })
-            .WithSurroundings(s =>
-                s with
-                {
-                    Placement = s.Placement with
+            .WithEvidence(s =>
+                s.With(
+                    SetEvidence.Placement,
+                    s.Find(SetEvidence.Placement)! with
                     {
                         Tolerations = [new ObservedToleration(key, @operator, value, effect)],
-                    },
-                }
+                    }
+                )
             );
         Assert.Equal(isOpen ? CheckResult.Passed : CheckResult.Failed, around["Nodes"].Result);
     }
@@ -278,10 +281,10 @@ public class PlacementChecksTests
         CheckInput around = CheckInput
             .Healthy()
             .WithSpreading(new SpreadingRule(SpreadingForm.Required, Hostname))
-            .WithSurroundings(s =>
-                s with
-                {
-                    Placement = s.Placement with
+            .WithEvidence(s =>
+                s.With(
+                    SetEvidence.Placement,
+                    s.Find(SetEvidence.Placement)! with
                     {
                         NodeAffinity =
                         [
@@ -290,8 +293,8 @@ public class PlacementChecksTests
                                 [new LabelRequirement("zone", @operator, values.Split(','))]
                             ),
                         ],
-                    },
-                }
+                    }
+                )
             );
         Assert.Equal(fits ? CheckResult.Passed : CheckResult.Failed, around["Nodes"].Result);
     }

@@ -105,14 +105,14 @@ public class PodChecksTests
         ["rejected Pod"] = (
             static a =>
                 a.WithObservation(static l => l.WithoutPod("consul-1"))
-                    .WithSurroundings(static s =>
-                        s with
-                        {
-                            Evidence = new()
+                    .WithEvidence(static s =>
+                        s.With(
+                            SetEvidence.CauseFacts,
+                            new()
                             {
                                 Warnings = [new("consul", "FailedCreate", "failed quota: must specify limits.cpu")],
-                            },
-                        }
+                            }
+                        )
                     ),
             "Pods",
             CheckResult.Failed,

@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using static ConsulPets.Model.Tests.Diagnostics.GivenProblem;
 
@@ -161,11 +162,11 @@ public class QuorumChecksTests
         ),
         ["Consul without MinQuorum"] = (
             static a =>
-                a.WithSurroundings(static s =>
-                    s with
-                    {
-                        Autopilot = new(s.Autopilot.Require() with { MinQuorum = 0, HasMinQuorum = false }),
-                    }
+                a.WithEvidence(static s =>
+                    s.WithResult(
+                        SetEvidence.Autopilot,
+                        new(s.GetResult(SetEvidence.Autopilot).Require() with { MinQuorum = 0, HasMinQuorum = false })
+                    )
                 ),
             "MinQuorum",
             CheckResult.Skipped,
@@ -173,7 +174,8 @@ public class QuorumChecksTests
             null
         ),
         ["unreadable MinQuorum"] = (
-            static a => a.WithSurroundings(static s => s with { Autopilot = new(TokenWithout("operator:read")) }),
+            static a =>
+                a.WithEvidence(static s => s.WithResult(SetEvidence.Autopilot, new(TokenWithout("operator:read")))),
             "MinQuorum",
             CheckResult.Skipped,
             "operator:read",
@@ -194,13 +196,11 @@ public class QuorumChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
             .WithObservation(static observation => observation.NoLeader())
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Autopilot = new Result<AutopilotConfiguration>(
-                        new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
-                    ),
-                }
+            .WithEvidence(static s =>
+                s.WithResult(
+                    SetEvidence.Autopilot,
+                    new Result<AutopilotConfiguration>(new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait"))
+                )
             )
             .Run();
         Assert.Equal(

@@ -70,7 +70,7 @@ public class RepeatedLineTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
-            .WithSurroundings(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) })
+            .WithEvidence(s => s.With(SetEvidence.Serving, GivenLog.Of("consul-1", line, Steady)))
             .Run();
 
         Assert.Equal(("Serving", result), (checks[0].Name, checks[0].Result));
@@ -123,15 +123,15 @@ public class RepeatedLineTests
             .WithObservation(static set =>
                 set.Pod("consul-2", static pod => pod with { ReadyChanged = Given.Now.AddSeconds(-4) })
             )
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Serving = GivenLog.Of(
+            .WithEvidence(static s =>
+                s.With(
+                    SetEvidence.Serving,
+                    GivenLog.Of(
                         "consul-1",
                         "[ERROR] agent.server.raft: failed to heartbeat to: peer=10.0.0.1:8300",
                         Steady
-                    ),
-                }
+                    )
+                )
             );
         Assert.Equal(CheckResult.Skipped, input["Serving"].Result);
     }
@@ -156,5 +156,5 @@ public class RepeatedLineTests
     }
 
     private static ConsulPetSetCheck Check(ObservedServing serving) =>
-        CheckInput.Healthy().WithSurroundings(s => s with { Serving = serving })["Serving"];
+        CheckInput.Healthy().WithEvidence(s => s.With(SetEvidence.Serving, serving))["Serving"];
 }

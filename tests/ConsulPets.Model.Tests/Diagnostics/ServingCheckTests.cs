@@ -130,7 +130,7 @@ public class ServingCheckTests
         Assert.Equal(
             result,
             Input(Fine with { Throttling = [new("consul-1", 20, throttled)] })
-                .WithSurroundings(static s => s with { Limits = Small })["Serving"]
+                .WithEvidence(static s => s.With(SetEvidence.Limits, Small))["Serving"]
                 .Result
         );
 
@@ -155,11 +155,11 @@ public class ServingCheckTests
         Assert.Equal(
             result,
             Input(Fine)
-                .WithSurroundings(s =>
-                    s with
-                    {
-                        Loads = new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }]),
-                    }
+                .WithEvidence(s =>
+                    s.With(
+                        SetEvidence.Loads,
+                        new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }])
+                    )
                 )["Serving"]
                 .Result
         );
@@ -174,7 +174,9 @@ public class ServingCheckTests
         );
         ConsulPetSetCheck first = CheckInput
             .Healthy()
-            .WithSurroundings(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log })
+            .WithEvidence(s =>
+                s.WithResult(SetEvidence.MeshCA, new(new ObservedMeshCA(null, []))).With(SetEvidence.Serving, log)
+            )
             .Run()[0];
         Assert.Matches("^MeshCA: Failed: No service can get a mesh certificate.*unknown CA provider", $"{first}");
     }
@@ -184,11 +186,8 @@ public class ServingCheckTests
     {
         IReadOnlyList<ConsulPetSetCheck> checks = Input(Fine)
             .WithObservation(static set => set with { Consul = set.Consul! with { FilteredByAcls = true } })
-            .WithSurroundings(static s =>
-                s with
-                {
-                    Replication = new(new ObservedReplication("dc1", "No path to datacenter")),
-                }
+            .WithEvidence(static s =>
+                s.WithResult(SetEvidence.Replication, new(new ObservedReplication("dc1", "No path to datacenter")))
             )
             .Run();
 
@@ -360,5 +359,5 @@ public class ServingCheckTests
                     }
                 )
             )
-            .WithSurroundings(s => s with { Serving = serving });
+            .WithEvidence(s => s.With(SetEvidence.Serving, serving));
 }

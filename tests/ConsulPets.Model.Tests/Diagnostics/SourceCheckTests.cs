@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -21,11 +22,11 @@ public class SourceCheckTests
     {
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .WithSurroundings(around =>
-                around with
-                {
-                    Source = new(new SourceDifferences("Helm", value is null ? [] : [value], isRead, holdsFields)),
-                }
+            .WithEvidence(around =>
+                around.WithResult(
+                    SetEvidence.Source,
+                    new(new SourceDifferences("Helm", value is null ? [] : [value], isRead, holdsFields))
+                )
             )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
     }

@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
@@ -66,7 +67,7 @@ public sealed class SpreadCheckTests
         CheckInput input = CheckInput
             .Healthy(replicas)
             .WithObservation(static set => set.Workload(static workload => workload with { Selector = "app=consul" }))
-            .WithSurroundings(surroundings => surroundings with { Placement = placement });
+            .WithEvidence(read => read.With(SetEvidence.Placement, placement));
         ConsulPetSetCheck check = input["Spread"];
 
         Assert.Equal(CheckResult.Passed, check.Result);

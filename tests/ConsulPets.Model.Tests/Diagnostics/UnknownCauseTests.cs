@@ -118,7 +118,9 @@ public sealed class UnknownCauseTests
 
         ConsulPetSetCheck finding = CheckInput
             .Of(Given.Healthy().Denied() with { TokenProblem = "The Secret is missing." })
-            .WithSurroundings(around => around with { Components = new(new ObservedComponents([job])) })["Consul"];
+            .WithEvidence(around => around.WithResult(SetEvidence.Components, new(new ObservedComponents([job]))))[
+            "Consul"
+        ];
 
         Assert.Equal(isLost, finding.Detail.Contains("acl-token.md", StringComparison.Ordinal));
         Assert.Equal(!isLost, finding.Detail.Contains(error, StringComparison.Ordinal));

@@ -1,3 +1,4 @@
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using static ConsulPets.Model.Tests.Diagnostics.GivenProblem;
 
@@ -121,7 +122,8 @@ public class WorkloadChecksTests
         ),
         ["CA certificate that a reader cannot read"] = (
             static a =>
-                a.Tls(31, 31).WithSurroundings(static s => s with { CACertificates = new(CheckInput.Forbidden) }),
+                a.Tls(31, 31)
+                    .WithEvidence(static s => s.WithResult(SetEvidence.CACertificates, new(CheckInput.Forbidden))),
             "CA",
             CheckResult.Skipped,
             "Cannot read the certificates.",

@@ -80,7 +80,7 @@ public class SeveralSetsTests
     [Fact]
     public void Size_is_counted_over_the_cluster()
     {
-        var subject = new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings);
+        var subject = new CheckSubject(Zones(), CheckInput.Of(Zones()).Evidence);
         Assert.Equal("3 servers in consul, other.", SizeChecks.CheckSize(subject).Detail);
         Assert.Null(Decide(Given.Request(OperationKind.Resize) with { Replicas = 4 }, Zones()).Refusal);
         Assert.Equal(
@@ -94,7 +94,7 @@ public class SeveralSetsTests
     {
         var own = new ObservedBudget("consul", new LabelSelector(Labels, []), null, "1");
         CheckVerdict verdict = BudgetChecks.CheckBudget(
-            new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own]) })
+            new CheckSubject(Zones(), CheckInput.Of(Zones()).Evidence.With(SetEvidence.Budgets, new([own])))
         );
         string fix = verdict.Fix!.ToCommandText(Zones().Workload);
         Assert.Contains("--selector='app=consul,zone in (a,b)'", fix, StringComparison.Ordinal);
@@ -106,7 +106,7 @@ public class SeveralSetsTests
             "1"
         );
         verdict = BudgetChecks.CheckBudget(
-            new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own, shared]) })
+            new CheckSubject(Zones(), CheckInput.Of(Zones()).Evidence.With(SetEvidence.Budgets, new([own, shared])))
         );
         Assert.Contains(
             "kubectl delete poddisruptionbudget consul ",

@@ -15,10 +15,7 @@ internal sealed partial class SuggestionHistory
             .Bootstrap([cluster.BootstrapExpect], null)
             .MinQuorum(cluster.MinQuorum)
             .Diagnosed(CollectEvidence());
-        return PetSetChecks.Evaluate(
-            input.Observation,
-            input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings
-        );
+        return input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Evaluate();
     }
 
     private OperationObservation Observe(PetSetObservation? earlier)

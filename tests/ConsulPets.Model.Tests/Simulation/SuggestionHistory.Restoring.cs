@@ -1,4 +1,5 @@
 using System.Globalization;
+using ConsulPets.Diagnostics;
 using ConsulPets.Model.Tests.Diagnostics;
 using ConsulPets.Model.Tests.Observing;
 using ConsulPets.Raft;
@@ -268,7 +269,11 @@ internal sealed partial class SuggestionHistory
         return observation with
         {
             Marker = store.LeaderData.Marker is { } run ? (run, 1) : null,
-            Autopilot = CheckInput.Of(set).MinQuorum(cluster.MinQuorum).Surroundings.Autopilot.Require(),
+            Autopilot = CheckInput
+                .Of(set)
+                .MinQuorum(cluster.MinQuorum)
+                .Evidence.GetResult(SetEvidence.Autopilot)
+                .Require(),
             Nodes =
             [
                 .. set.Consul!.Members.Select(member => new CatalogNode(

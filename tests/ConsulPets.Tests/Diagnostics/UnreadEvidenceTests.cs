@@ -175,6 +175,7 @@ public sealed partial class UnreadEvidenceTests : IAsyncLifetime
     {
         ShellResult result = hazards.Shell.Run($"Test-ConsulPetSet consul @kube {parameters}");
         Assert.All(result.Errors, static error => Assert.Equal("ConsulPetsException", error.Exception.GetType().Name));
+        Assert.All(result.Output, static item => Assert.DoesNotMatch("an error in ConsulPets", $"{item}"));
         return [.. result.Output.Select(static item => Check.Parse($"{item}"))];
     }
 

@@ -4,9 +4,10 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>
-/// Reads an <see cref="ObservedActivity"/>. Slow writes and a lost peering count only if a second read confirms them.
+/// Reads the data of the checks 'Writes', 'Elections', and 'Peerings'. Slow writes and a lost peering count only if a
+/// second read confirms them.
 /// </summary>
-internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
+internal sealed class ActivityReader(EvidenceStore store, PetSetObservation set)
 {
     // Limits how much the search for elections downloads from the log of a busy server.
     private const int MaxLines = 20_000;
@@ -15,60 +16,45 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
 
-    public async Task<ObservedActivity> ReadAsync(
-        Task<ServerResults<ObservedLoad>> loads,
-        CancellationToken cancellationToken
-    )
+    private readonly ClusterConnection cluster = store.Cluster;
+
+    public async Task<ServerResults<ObservedLoad>?> ReadLaterLoadsAsync(CancellationToken cancellationToken)
     {
-        Task<ServerResults<LogTail>> logs = ReadElectionLogsAsync(cancellationToken);
-        var activity = new ObservedActivity
+        ServerResults<ObservedLoad> loads = await store.GetAsync(SetEvidence.Loads);
+        if (!WritesCheck.NeedsSecondMeasurement(loads.Items))
         {
-            Peerings = await ReadPeeringsAsync(cancellationToken),
-            ElectionLogs = await logs,
-        };
-        bool isSlow = WritesCheck.NeedsSecondMeasurement((await loads).Items);
-        if (!isSlow && !HasLostPeer(activity))
-        {
-            return activity;
+            return null;
         }
 
+        await WaitAsync("measuring the writes again", cancellationToken);
+        return await new CapacityReader(cluster, set).ReadLoadsAsync(cancellationToken);
+    }
+
+    public async Task<Result<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
+    {
+        Result<IReadOnlyList<ObservedPeering>> peerings = PeeringsCheck.CanBeRead(set)
+            ? await store.TryAsync(ListPeeringsAsync, ReadTimeout)
+            : new(ObservedFailure.NotApplicable);
+        if (!HasLostPeer(peerings))
+        {
+            return peerings;
+        }
+
+        await WaitAsync("checking the peerings again", cancellationToken);
+        return await store.TryAsync(ListPeeringsAsync, ReadTimeout);
+    }
+
+    private Task WaitAsync(string reason, CancellationToken cancellationToken)
+    {
         ReadAhead.DiscardPrefetchedResponses();
-        cluster.OnWaiting?.Invoke(isSlow ? "measuring the writes again" : "checking the peerings again");
-        await Task.Delay(Interval, cluster.Clock, cancellationToken);
-        if (isSlow)
-        {
-            activity = activity with { LaterLoads = await capacity.ReadLoadsAsync(cancellationToken) };
-        }
-        if (HasLostPeer(activity))
-        {
-            activity = activity with { Peerings = await ReadPeeringsAsync(cancellationToken) };
-        }
-
-        if (!HasLostPeer(activity))
-        {
-            return activity;
-        }
-
-        return activity with
-        {
-            DeadGateways = await FindDeadGatewaysAsync(cancellationToken) ?? [],
-        };
+        cluster.OnWaiting?.Invoke(reason);
+        return Task.Delay(Interval, cluster.Clock, cancellationToken);
     }
 
-    private bool HasLostPeer(ObservedActivity activity) =>
-        activity.Peerings.Shows(peerings => peerings.Any(peering => peering.IsDown(set)));
+    private bool HasLostPeer(Result<IReadOnlyList<ObservedPeering>> result) =>
+        result.Shows(peerings => peerings.Any(peering => peering.IsDown(set)));
 
-    private async Task<Result<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
-    {
-        if (!PeeringsCheck.CanBeRead(set))
-        {
-            return new Result<IReadOnlyList<ObservedPeering>>(ObservedFailure.NotApplicable);
-        }
-
-        return await TolerantRead.RunWithTimeoutAsync(ListPeeringsAsync, ReadTimeout, cancellationToken);
-    }
-
-    private async Task<IReadOnlyList<ObservedPeering>?> ListPeeringsAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ObservedPeering>> ListPeeringsAsync(CancellationToken cancellationToken)
     {
         ConsulClient leader = cluster.Agent(set.Workload, ReadOrder.PreferLeader(set));
         JsonElement peerings = await leader.LookUpAsync("peerings", "peering:read", cancellationToken);
@@ -87,9 +73,14 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             Deleted = peering.Time("DeletedAt"),
         };
 
-    private Task<string[]?> FindDeadGatewaysAsync(CancellationToken cancellationToken)
+    public async Task<string[]?> FindDeadGatewaysAsync(CancellationToken cancellationToken)
     {
-        return new LargeReader(cluster, set).ReadOptionalAsync(
+        if (!HasLostPeer(await store.ReadAsync(SetEvidence.Peerings)))
+        {
+            return null;
+        }
+
+        return await new LargeReader(cluster, set).ReadOptionalAsync(
             "mesh gateways",
             static sizes => sizes.Catalog / 4,
             FindAsync,
@@ -118,7 +109,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         }
     }
 
-    private async Task<ServerResults<LogTail>> ReadElectionLogsAsync(CancellationToken cancellationToken)
+    public async Task<ServerResults<LogTail>> ReadElectionLogsAsync(CancellationToken cancellationToken)
     {
         if (!ElectionsCheck.CanHaveRepeatedElections(set))
         {

@@ -21,9 +21,6 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     // A command in a throttled container is slow too.
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
-    private Task<ServerResults<ContainerUsage>>? usage;
-    private Task<ServerResults<ObservedThrottling>>? throttling;
-
     private ObservedPod? Leader { get; } =
         set.Pods.FirstOrDefault(pod =>
             set.Consul?.Leader is { } leader && ServerMatcher.MatchMember(pod, set.Consul.Members)?.NodeId == leader.Id
@@ -47,10 +44,10 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     }
 
     /// <summary>
-    /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
+    /// Runs one script in each Consul container. It needs no leader, but the permission for <c>pods/exec</c>.
     /// </summary>
     public Task<ServerResults<ContainerUsage>> ReadUsageAsync(CancellationToken cancellationToken) =>
-        usage ??= cluster.ReadFromPodsAsync(
+        cluster.ReadFromPodsAsync(
             set.Pods.Where(static pod => pod.Running),
             ReadPodUsageAsync,
             cancellationToken,
@@ -74,34 +71,27 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         return new ContainerUsage(pod, output);
     }
 
-    public async Task<ServerResults<ObservedDisk>> ReadDisksAsync(CancellationToken cancellationToken)
-    {
-        ServerResults<ContainerUsage> usages = await ReadUsageAsync(cancellationToken);
-        return usages
+    public ServerResults<ObservedDisk> GetDisks(ServerResults<ContainerUsage> usages) =>
+        usages
             .SelectMany(static usage => ParseDisks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))
             .WithUnreachable(set.Pods.Where(static pod => !pod.Running));
-    }
 
     /// <summary>Measures for two seconds how the servers that can be at their CPU limit are throttled.</summary>
-    public async Task<ServerResults<ObservedThrottling>> MeasureThrottlingAsync(
-        ObservedLimits limits,
-        CancellationToken cancellationToken
-    )
+    public async Task<ServerResults<ObservedThrottling>> MeasureThrottlingAsync(EvidenceStore store)
     {
-        if (limits.CpuLimit is null)
+        if (await store.FindAsync(SetEvidence.Limits) is not { CpuLimit: not null })
         {
             return new([]);
         }
 
-        ServerResults<ContainerUsage> usages = await ReadUsageAsync(cancellationToken);
+        ServerResults<ContainerUsage> usages = await store.GetAsync(SetReaders.Usage);
         if (usages.FirstFailure is { IsDenied: true })
         {
             return new([]) { Unread = usages.Unread };
         }
 
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod => CanBeThrottled(pod, usages.Items));
-        throttling ??= cluster.ReadFromPodsAsync(pods, MeasureAsync, cancellationToken, 2 * CommandTimeout);
-        return await throttling;
+        return await cluster.ReadFromPodsAsync(pods, MeasureAsync, store.StopToken, 2 * CommandTimeout);
     }
 
     private bool CanBeThrottled(ObservedPod pod, IReadOnlyList<ContainerUsage> usages)

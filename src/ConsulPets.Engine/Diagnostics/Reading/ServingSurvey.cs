@@ -7,16 +7,16 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>
 /// Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and all servers are asked at once.
 /// </summary>
-internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
+internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
 {
     // A server refuses requests for a moment during an election, and if the checks have used up a small rate limit.
     private const int MaxAttempts = 3;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1.5);
 
+    private readonly ClusterConnection cluster = store.Cluster;
     private readonly ObservedWorkload workload = set.Workload;
 
-    /// <param name="workloadTask">The StatefulSet or DaemonSet.</param>
-    public async Task<ObservedServing> ReadAsync(Task<JsonElement> workloadTask, CancellationToken cancellationToken)
+    public async Task<ObservedServing> ReadAsync(CancellationToken cancellationToken)
     {
         Task<Dictionary<string, ObservedReads>> reads = ProbeServersAsync(cancellationToken);
         Task<ServerResults<LogTail>> logs = cluster.ReadFromPodsAsync<LogTail>(
@@ -24,17 +24,13 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             async (pod, timeoutToken) => await ReadLogAsync(pod, timeoutToken),
             cancellationToken
         );
-        Task<ObservedClient[]> clients = FindLimitedClientsAsync(cancellationToken);
-        Result<IReadOnlyList<ListedService>> services = await cluster.ReadEvidenceAsync<IReadOnlyList<ListedService>>(
-            async timeoutToken => await ServiceLister.ReadAsync(cluster, workload, timeoutToken),
-            cancellationToken
+        Result<IReadOnlyList<ListedService>> services = await store.TryAsync(
+            timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
+            EvidenceStore.ShortTimeout
         );
-        ServerResults<ObservedThrottling> throttling = await capacity.MeasureThrottlingAsync(
-            capacity.GetLimits(await workloadTask),
-            cancellationToken
-        );
+        ServerResults<ObservedThrottling> throttling = await store.GetAsync(SetReaders.Throttling);
         Dictionary<string, ObservedReads> answers = await reads;
-        ServerResults<ContainerUsage> usages = await capacity.ReadUsageAsync(cancellationToken);
+        ServerResults<ContainerUsage> usages = await store.GetAsync(SetReaders.Usage);
         string clientService = ServiceSelectors.GetClientServiceName(workload.Name);
         TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
             ? TemporarySelector.FindMostUrgent(listedServices.Select(static service => service.Temporary))
@@ -47,7 +43,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             IsSelectorAbandoned = selector is not null && await IsAbandonedAsync(selector, cancellationToken),
             Outage = selector is null ? null : await FindOutageAsync(cancellationToken),
             ClientService = ExpectedObjects.IsFromParameters(workload) ? clientService : null,
-            LimitedClients = await clients,
+            LimitedClients = [.. usages.Items.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)],
             ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
             Throttling = throttling.Items,
             Logs = (await logs).SelectMany<LogTail>(log =>
@@ -115,12 +111,6 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             RepeatedLine.IsWorthParsing,
             cancellationToken
         );
-
-    private async Task<ObservedClient[]> FindLimitedClientsAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<ContainerUsage> usages = (await capacity.ReadUsageAsync(cancellationToken)).Items;
-        return [.. usages.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)];
-    }
 
     private bool IsAtConnectionLimit(ObservedClient client) =>
         LimitRules.FindConnectionLimit(set, client) is { } limit && client.Connections >= limit.Value;

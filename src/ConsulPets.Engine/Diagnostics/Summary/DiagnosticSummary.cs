@@ -89,11 +89,11 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         }
 
         var checker = new PetSetChecker(reads.Cluster);
-        (PetSetObservation set, PetSetSurroundings surroundings) = await checker.ObserveAsync(
+        (PetSetObservation set, CollectedEvidence evidence) = await checker.ObserveAsync(
             target.Workload,
             cancellationToken
         );
-        Checks = PetSetChecks.Run(set, surroundings);
+        Checks = PetSetChecks.Run(set, evidence);
         servers = set.Servers;
         if (servers.All(static server => server.Settings.Count == 0))
         {

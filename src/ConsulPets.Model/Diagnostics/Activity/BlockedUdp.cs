@@ -16,7 +16,7 @@ internal static partial class BlockedUdp
     public static CheckVerdict? Find(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
-        ObservedServing serving = subject.Surroundings.Serving;
+        ObservedServing serving = subject.Get(SetEvidence.Serving);
         (string From, string To, TimeSpan Age)[] failedProbes =
         [
             .. from log in serving.Logs.Items
@@ -40,7 +40,7 @@ internal static partial class BlockedUdp
         ];
         if (
             pairs.Length == 0
-            || LimitRules.FindCpuThrottling(set, serving.Throttling, subject.Surroundings.Limits) is not null
+            || LimitRules.FindCpuThrottling(set, serving.Throttling, subject.Get(SetEvidence.Limits)) is not null
         )
         {
             return null;

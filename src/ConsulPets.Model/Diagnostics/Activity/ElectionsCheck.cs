@@ -48,7 +48,7 @@ internal static class ElectionsCheck
             return CheckVerdict.Skipped("Cannot read the terms of the servers.");
         }
 
-        ServerResults<LogTail> logs = subject.Surroundings.Activity.ElectionLogs;
+        ServerResults<LogTail> logs = subject.Get(SetEvidence.ElectionLogs);
         CheckVerdict verdict = CountElections(subject, logs.Items);
         if (verdict.Result != CheckResult.Passed)
         {

@@ -10,12 +10,12 @@ internal static class PeeringsCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        Result<IReadOnlyList<ObservedPeering>> readResult = subject.Surroundings.Activity.Peerings;
+        Result<IReadOnlyList<ObservedPeering>> readResult = subject.Read(SetEvidence.Peerings);
         var showPeerings = new Suggestion.Show($"Invoke-ConsulApi peerings {subject.Name}");
         if (readResult.Failure is { } failure)
         {
             string detail = $"Cannot read the peerings. {Phrases.EndWithPeriod(failure.Message)}";
-            IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Items;
+            IReadOnlyList<ObservedLoad> loads = subject.Get(SetEvidence.Loads).Items;
             bool hasPeerings = loads.Any(static load => load.Counts.Peerings is > 0);
             return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed
                 ? CheckVerdict.Warning(detail, showPeerings)
@@ -78,7 +78,7 @@ internal static class PeeringsCheck
             return "The cause is not known.";
         }
 
-        if (subject.Surroundings.Activity.DeadGateways is [var gateway, ..])
+        if (subject.Find(SetEvidence.DeadGateways) is [var gateway, ..])
         {
             return $"It needs a mesh gateway, but no instance of '{gateway}' is healthy. Test-ConsulService shows why.";
         }
@@ -89,7 +89,8 @@ internal static class PeeringsCheck
         }
 
         LogLine? lastErrorLine = subject
-            .Surroundings.Serving.Logs.Items.SelectMany(static log => log.Lines)
+            .Get(SetEvidence.Serving)
+            .Logs.Items.SelectMany(static log => log.Lines)
             .Where(logLine =>
                 logLine.Level == ConsulLogLevel.Error && logLine.Text.Contains(peering.Id, StringComparison.Ordinal)
             )

@@ -28,11 +28,15 @@ internal static class WritesCheck
     public static bool HasFrequentKind(ObservedLoad leader) => leader.Writes.TopPerSecond >= 0.4;
 
     public static CheckVerdict Run(CheckSubject subject) =>
-        WriteAccessRules.Apply(CheckSpeed(subject), subject.Observation, subject.Surroundings.WriteProbes);
+        WriteAccessRules.Apply(
+            CheckSpeed(subject),
+            subject.Observation,
+            subject.Find(SetEvidence.WriteProbes) ?? new Dictionary<string, WriteProbeResult>()
+        );
 
     private static CheckVerdict CheckSpeed(CheckSubject subject)
     {
-        ServerResults<ObservedLoad> loads = subject.Surroundings.Loads;
+        ServerResults<ObservedLoad> loads = subject.Get(SetEvidence.Loads);
         if (FindLeader(loads.Items) is not { } leader)
         {
             return CapacityChecks.SkipWithoutRaftMetrics(subject.Observation, loads);
@@ -68,7 +72,7 @@ internal static class WritesCheck
     {
         string stall = $"The leader {leader.Pod} has received writes, and committed none in ten seconds.";
         string firstResult = IsStalled(leader) ? stall : DescribeMeasurements(subject, leader);
-        IReadOnlyList<ObservedLoad> laterLoads = subject.Surroundings.Activity.LaterLoads.Items;
+        IReadOnlyList<ObservedLoad> laterLoads = subject.Find(SetEvidence.LaterLoads)?.Items ?? [];
         if (FindLeader(laterLoads) is not { } laterLeader)
         {
             return CheckVerdict.Skipped($"{firstResult} Cannot read the Raft metrics again to confirm that.");
@@ -137,7 +141,7 @@ internal static class WritesCheck
             $"Raft commits an entry in {writes.CommitMilliseconds:0} ms ({writes.DiskMilliseconds ?? 0:0} ms on the "
                 + $"leader's disk), at {leader.Log!.WritesPerSecond:0.#} a second."
         );
-        if (subject.Surroundings.Deep is not { } deepObservation || !HasFrequentKind(leader))
+        if (!subject.IsDeep || !HasFrequentKind(leader))
         {
             return measurements;
         }
@@ -151,9 +155,7 @@ internal static class WritesCheck
             "acl.token" => "tokens",
             _ => $"entries of the kind '{writes.TopKind}'",
         };
-        string? example = deepObservation.LastWritten is null
-            ? null
-            : $", most recently '{deepObservation.LastWritten}'";
+        string? example = subject.Find(SetEvidence.LastWritten) is { } name ? $", most recently '{name}'" : null;
         return $"{measurements} Most writes change {kind}{example}.";
     }
 }

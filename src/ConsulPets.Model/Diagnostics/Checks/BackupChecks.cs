@@ -10,12 +10,8 @@ internal static class BackupChecks
     /// </summary>
     public static CheckVerdict CheckBackups(CheckSubject subject)
     {
-        if (
-            !subject.Surroundings.Backups.TryGet(
-                out IReadOnlyList<ObservedBackups>? schedules,
-                out ObservedFailure? failure
-            )
-        )
+        Result<IReadOnlyList<ObservedBackups>> result = subject.Read(SetEvidence.Backups);
+        if (!result.TryGet(out IReadOnlyList<ObservedBackups>? schedules, out ObservedFailure? failure))
         {
             return failure.IsDenied
                 ? subject.ReportUnreadable("the backups", failure)

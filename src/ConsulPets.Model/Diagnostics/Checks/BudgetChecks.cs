@@ -16,16 +16,7 @@ internal static class BudgetChecks
             return CheckVerdict.Skipped("A DaemonSet needs no disruption budget, because a drain ignores its Pods.");
         }
 
-        if (
-            !subject.Surroundings.Budgets.TryGet(
-                out IReadOnlyList<ObservedBudget>? allBudgets,
-                out ObservedFailure? failure
-            )
-        )
-        {
-            return subject.ReportUnreadable("the disruption budgets", failure);
-        }
-
+        IReadOnlyList<ObservedBudget> allBudgets = subject.Get(SetEvidence.Budgets).Items;
         ObservedBudget[] budgets =
         [
             .. allBudgets.Where(budget =>
@@ -63,7 +54,7 @@ internal static class BudgetChecks
     private static Suggestion.Configure SuggestNewBudget(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
-        if (!subject.Surroundings.BudgetsAreBeta)
+        if (!subject.Get(SetEvidence.Budgets).AreBeta)
         {
             return new Suggestion.Configure(
                 $"kubectl create poddisruptionbudget {workload.Name} --max-unavailable=1 --selector={workload.Selector}"
@@ -121,7 +112,7 @@ internal static class BudgetChecks
                 fix,
                 budget.Name
             ),
-            _ when subject.Surroundings.ProbeAccess == ProbeAccess.Denied => CheckVerdict.Warning(
+            _ when subject.Read(SetEvidence.Probe).IfRead()?.Access == ProbeAccess.Denied => CheckVerdict.Warning(
                 $"Before each drain, wait until all servers vote. {MissingToken}",
                 null,
                 budget.Name
@@ -158,7 +149,7 @@ internal static class BudgetChecks
             return "Before a drain, complete the rollout.";
         }
 
-        return subject.Surroundings.ProbeAccess switch
+        return subject.Read(SetEvidence.Probe).IfRead()?.Access switch
         {
             ProbeAccess.Unknown => "Not checked: whether the readiness probe has the token that it needs.",
             _ when !subject.HasLeader => "Before a drain, make sure that Consul has a leader.",
@@ -220,7 +211,7 @@ internal static class BudgetChecks
     private static Suggestion.Configure? SuggestSharedBudget(CheckSubject subject)
     {
         IReadOnlyList<ObservedWorkload> sets = subject.Observation.SetsInNamespace;
-        if (sets.Count == 1 || subject.Surroundings.BudgetsAreBeta)
+        if (sets.Count == 1 || subject.Get(SetEvidence.Budgets).AreBeta)
         {
             return null;
         }

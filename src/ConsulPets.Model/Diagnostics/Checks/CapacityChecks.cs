@@ -32,13 +32,13 @@ internal static class CapacityChecks
 
     public static CheckVerdict CheckDisk(CheckSubject subject)
     {
-        if (subject.Surroundings.Disks.Items is not [_, ..] disks)
+        if (subject.Get(SetEvidence.Disks).Items is not [_, ..] disks)
         {
-            return SkipAsUnreadable("the free space", subject.Surroundings.Disks.FirstFailure);
+            return SkipAsUnreadable("the free space", subject.Get(SetEvidence.Disks).FirstFailure);
         }
 
         // Less than a tenth of a large or shared file system can still be enough.
-        long largestHeap = subject.Surroundings.Loads.Items.Max(static load => (long?)load.Heap) ?? 0;
+        long largestHeap = subject.Get(SetEvidence.Loads).Items.Max(static load => (long?)load.Heap) ?? 0;
         long sufficientBytes = Math.Max(MinDiskReserve, SnapshotsOnDisk * largestHeap);
         ObservedDisk[] lowDisks =
         [
@@ -54,14 +54,14 @@ internal static class CapacityChecks
         {
             return CheckVerdict
                 .Passed($"All servers that report have enough space. {measurements}")
-                .NameUnread("the disk", subject.Surroundings.Disks.UnreadPods);
+                .NameUnread("the disk", subject.Get(SetEvidence.Disks).UnreadPods);
         }
 
         string[] servers =
         [
             .. lowDisks.Where(disk => disk.IsFull == fullestDisk.IsFull).Select(static disk => disk.Pod).Distinct(),
         ];
-        Suggestion? fix = SuggestMoreStorage(subject.Observation, subject.Surroundings.Limits, fullestDisk);
+        Suggestion? fix = SuggestMoreStorage(subject.Observation, subject.Get(SetEvidence.Limits), fullestDisk);
         string advice = fix is null
             ? $" Free space on this file system, or enlarge it. {MeasureDataAdvice}"
             : $" {MeasureDataAdvice}";
@@ -96,12 +96,12 @@ internal static class CapacityChecks
 
     public static CheckVerdict CheckMemory(CheckSubject subject)
     {
-        if (subject.Surroundings.Loads.Items is not [_, ..] loads)
+        if (subject.Get(SetEvidence.Loads).Items is not [_, ..] loads)
         {
-            return SkipAsUnreadable("the metrics", subject.Surroundings.Loads.FirstFailure);
+            return SkipAsUnreadable("the metrics", subject.Get(SetEvidence.Loads).FirstFailure);
         }
 
-        return CheckMemory(subject, loads).NameUnread("the memory", subject.Surroundings.Loads.UnreadPods);
+        return CheckMemory(subject, loads).NameUnread("the memory", subject.Get(SetEvidence.Loads).UnreadPods);
     }
 
     private static CheckVerdict CheckMemory(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
@@ -156,7 +156,7 @@ internal static class CapacityChecks
                 return podLimit;
             }
 
-            return subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null;
+            return subject.Get(SetEvidence.Limits).MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null;
         }
     }
 
@@ -202,7 +202,7 @@ internal static class CapacityChecks
     /// <summary>Returns the command that doubles the memory limit of the Pods.</summary>
     public static Suggestion? SuggestHigherMemoryLimit(CheckSubject subject)
     {
-        ObservedLimits limits = subject.Surroundings.Limits;
+        ObservedLimits limits = subject.Get(SetEvidence.Limits);
         long? limit = subject.Observation.Pods.Max(static pod => pod.MemoryLimit?.Bytes) ?? limits.MemoryLimit;
         JsonNode resources = WithDoubledMemory(limits with { MemoryLimit = limit });
         return SuggestIfIdle(subject, new Suggestion.Change($" -Resources {resources}"));
@@ -256,7 +256,7 @@ internal static class CapacityChecks
             }
         }
 
-        return CheckCatchUp(subject.Observation, subject.Surroundings.Loads);
+        return CheckCatchUp(subject.Observation, subject.Get(SetEvidence.Loads));
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ internal static class CertificateChecks
     public static CheckVerdict CheckServerCertificates(CheckSubject subject) =>
         CheckIfReadable(
             subject,
-            subject.Surroundings.Certificates,
+            subject.Read(SetEvidence.Certificates),
             "no server completed a TLS handshake with this machine",
             certificates => CheckServedCertificates(subject, certificates)
         );
@@ -29,7 +29,7 @@ internal static class CertificateChecks
             .NameUnread("the certificate", unreadServers);
         return WithRotation(
             verdict,
-            subject.Surroundings.Rotations.Certificate,
+            subject.Get(SetEvidence.Rotations).Certificate,
             "certificate",
             $"Update-ConsulServerCertificate {subject.Name}"
         );
@@ -74,7 +74,7 @@ internal static class CertificateChecks
         ShellCommand command = $"Update-ConsulCA {subject.Name}";
         CheckVerdict verdict = CheckIfReadable(
             subject,
-            subject.Surroundings.CACertificates,
+            subject.Read(SetEvidence.CACertificates),
             "no CA certificate was found",
             certificates =>
                 CheckExpiry(
@@ -84,7 +84,7 @@ internal static class CertificateChecks
                     new Suggestion.Configure(command)
                 )
         );
-        return WithRotation(verdict, subject.Surroundings.Rotations.CA, "CA", command);
+        return WithRotation(verdict, subject.Get(SetEvidence.Rotations).CA, "CA", command);
     }
 
     private static CheckVerdict WithRotation(
@@ -117,14 +117,12 @@ internal static class CertificateChecks
     /// </summary>
     public static CheckVerdict? FindExpired(CheckSubject subject)
     {
-        if (subject.Surroundings.Certificates.Shows(certificates => certificates.Any(IsExpired)))
+        if (subject.Find(SetEvidence.Certificates) is { } certificates && certificates.Any(IsExpired))
         {
             return CheckServerCertificates(subject);
         }
 
-        bool isCAExpired = subject.Surroundings.CACertificates.Shows(certificates =>
-            certificates.Count > 0 && certificates.All(IsExpired)
-        );
+        bool isCAExpired = subject.Find(SetEvidence.CACertificates) is [_, ..] cas && cas.All(IsExpired);
         return isCAExpired ? CheckCA(subject) : null;
 
         bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.ObservedAt;

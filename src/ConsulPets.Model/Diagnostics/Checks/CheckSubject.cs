@@ -2,43 +2,34 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>What the checks have in common: the observed pet set, and the commands that they suggest.</summary>
-internal sealed class CheckSubject(PetSetObservation observation, PetSetSurroundings surroundings)
+/// <summary>What one check works with: the observed pet set, its evidence, and the commands to suggest.</summary>
+internal sealed class CheckSubject(PetSetObservation observation, CollectedEvidence collected)
 {
-    public PetSetObservation Observation { get; } = observation;
+    private readonly CheckEvidence evidence = new(observation, collected);
 
-    public PetSetSurroundings Surroundings { get; } = surroundings;
+    public PetSetObservation Observation => observation;
 
-    public ServerMatcher Matcher { get; } = new(observation);
+    public bool IsDeep => PetSetChecks.IsDeep(collected);
+
+    public ServerMatcher Matcher => field ??= new(observation);
 
     /// <summary>Lets a check apply a rule for a cause, also if another cause comes first.</summary>
-    public Clues Clues { get; } =
-        new(
-            observation,
-            surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _)
-                ? surroundings.Evidence with
-                {
-                    Nodes = nodes,
-                }
-                : surroundings.Evidence
-        );
+    public Clues Clues => field ??= CreateClues();
 
-    public IReadOnlyList<StalePet> StaleEntries { get; } = StaleRules.Find(observation);
+    public IReadOnlyList<StalePet> StaleEntries => field ??= StaleRules.Find(observation);
 
     /// <summary>Why there is no leader. Null if there is one, or if the reason is unknown.</summary>
-    public LeaderDiagnosis? Diagnosis { get; } = LeaderDiagnosis.Diagnose(observation);
+    public LeaderDiagnosis? Diagnosis => field ??= LeaderDiagnosis.Diagnose(observation);
 
     /// <summary>The servers that run, but are not connected to the others.</summary>
-    public IReadOnlyList<ObservedServer> IsolatedServers { get; } = GossipRejoin.FindIsolatedServers(observation);
+    public IReadOnlyList<ObservedServer> IsolatedServers => field ??= GossipRejoin.FindIsolatedServers(observation);
 
     /// <summary>What the logs of the last minutes can show.</summary>
-    public LogCoverage RecentLogs => new(Observation, Surroundings.Serving.Logs);
+    public LogCoverage RecentLogs => new(Observation, Get(SetEvidence.Serving).Logs);
 
     /// <summary>The chart's Job that creates the ACL tokens, unless it has completed or was not read.</summary>
     public ObservedComponent? UnfinishedAclJob =>
-        Surroundings.Components.TryGet(out ObservedComponents? components, out _)
-            ? components.Items.FirstOrDefault(static component => component.Role == ObservedComponent.AclJob)
-            : null;
+        Find(SetEvidence.Components)?.Items.FirstOrDefault(static item => item.Role == ObservedComponent.AclJob);
 
     public ObservedWorkload Workload => Observation.Workload;
 
@@ -50,6 +41,21 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// Whether a Pod cannot start without help. Then other commands than the one for this Pod do not help.
     /// </summary>
     public bool HasFailedPod => PodChecks.FindFailedPods(this).Count > 0;
+
+    /// <inheritdoc cref="CheckEvidence.Run"/>
+    public CheckVerdict Run(Func<CheckSubject, CheckVerdict> check) => evidence.Run(() => check(this));
+
+    /// <inheritdoc cref="CheckEvidence.Get"/>
+    public T Get<T>(EvidenceKey<T> key)
+        where T : class => evidence.Get(key);
+
+    /// <inheritdoc cref="CheckEvidence.Read"/>
+    public Result<T> Read<T>(EvidenceKey<T> key)
+        where T : class => evidence.Read(key);
+
+    /// <inheritdoc cref="CheckEvidence.Find"/>
+    public T? Find<T>(EvidenceKey<T> key)
+        where T : class => evidence.Find(key);
 
     /// <summary>
     /// Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.
@@ -107,17 +113,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     }
 
     public CheckVerdict ReportUnreadable(string dataName, ObservedFailure failure) =>
-        failure.ErrorId switch
-        {
-            ErrorId.TokenSecretNotFound => CheckVerdict.Unknown(
-                $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
-                RetryWithToken
-            ),
-            _ when failure.IsDenied => CheckVerdict.Skipped(
-                $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.RecommendedAction)}"
-            ),
-            _ => CheckVerdict.Unknown($"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.Message)}", Retry),
-        };
+        CheckVerdict.Unreadable(dataName, failure, Workload);
 
     /// <summary>
     /// Returns why a check cannot use Consul's data, or null if it can. The check 'Consul' or 'Leader' reports the
@@ -151,6 +147,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
 
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
 
+    private Clues CreateClues()
+    {
+        Evidence facts = Find(SetEvidence.CauseFacts) ?? new();
+        return new Clues(observation, facts with { Nodes = Find(SetEvidence.Nodes) ?? facts.Nodes });
+    }
+
     // A restart for an unknown cause is a guess, so the other voters must be a healthy quorum.
     private bool HasQuorumWithout(ObservedPod pod)
     {
@@ -171,7 +173,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return false;
         }
 
-        return Surroundings.Update.IsOnDelete
+        return Get(SetEvidence.Update).IsOnDelete
             || UpdateChecks.FindOutdatedPods(Observation).Any(pod => UpdateChecks.IsBelowPartition(Workload, pod));
     }
 }

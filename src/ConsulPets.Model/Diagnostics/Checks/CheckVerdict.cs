@@ -28,6 +28,12 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
 
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
+    /// <summary>The failed reads that the detail names.</summary>
+    public IReadOnlyList<ObservedFailure> NamedFailures { get; private init; } = [];
+
+    /// <summary>What the check has thrown instead of returning a verdict.</summary>
+    public Exception? Defect { get; private init; }
+
     private bool NamesUnreadPart { get; init; }
 
     public string DescribeWithLogs() => string.Join(' ', Logs.Select(static log => log.Text).Prepend(Detail));
@@ -63,7 +69,13 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
 
     /// <summary>Names a part if its read has failed.</summary>
     public CheckVerdict NameUnread<T>(string part, Result<T> result)
-        where T : class => NameUnread(part, result.Failure is not null);
+        where T : class =>
+        result.Failure is { } failure
+            ? NameUnread(part, isUnread: true) with
+            {
+                NamedFailures = [.. NamedFailures, failure],
+            }
+            : this;
 
     /// <summary>Names the servers of which a part was not read.</summary>
     public CheckVerdict NameUnread(string part, IEnumerable<string> servers)
@@ -84,6 +96,29 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
         CheckResult result = cause.Kind == CauseKind.EmptyStart ? CheckResult.Unknown : CheckResult.Failed;
         return new(result, cause.Text, cause.Fix, cause.Servers) { Logs = cause.Logs };
     }
+
+    public static CheckVerdict FromDefect(Exception exception)
+    {
+        string error = LogTail.Quote($"{exception.GetType().Name}: {exception.Message}");
+        return Unknown($"The check has stopped at an error in ConsulPets: {error}") with { Defect = exception };
+    }
+
+    /// <summary>Returns Skipped if a permission is missing, and otherwise Unknown.</summary>
+    public static CheckVerdict Unreadable(string dataName, ObservedFailure failure, ObservedWorkload set) =>
+        failure.ErrorId switch
+        {
+            ErrorId.TokenSecretNotFound => Unknown(
+                $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
+                new Suggestion.Show($"Test-ConsulPetSet {set.Name} -Token (Read-Host -AsSecureString)")
+            ),
+            _ when failure.IsDenied => Skipped(
+                $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.RecommendedAction)}"
+            ),
+            _ => Unknown(
+                $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.Message)}",
+                new Suggestion.Show($"Test-ConsulPetSet {set.Name}")
+            ),
+        };
 
     public static CheckVerdict Passed(string detail) => new(CheckResult.Passed, detail, null, []);
 

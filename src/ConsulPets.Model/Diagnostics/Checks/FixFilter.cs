@@ -51,7 +51,7 @@ internal sealed class FixFilter(CheckSubject subject)
         };
 
     private CheckVerdict? WithholdBesideLastCopy(string checkName, CheckVerdict verdict) =>
-        subject.Surroundings.Evidence.Loss is { Survivors.Count: > 0 }
+        subject.Clues.Evidence.Loss is { Survivors.Count: > 0 }
         && checkName != DataCheck.Name
         && verdict.Fix!.MakesChanges
             ? Withhold(verdict, "the last copy of the data must be saved first")
@@ -60,7 +60,7 @@ internal sealed class FixFilter(CheckSubject subject)
     // The symptoms of a cause keep their results, and suggest nothing. An unknown cause explains nothing.
     private CheckVerdict? WithholdIfCauseComesFirst(string checkName, bool isSymptom, CheckVerdict verdict)
     {
-        bool reportsLoss = checkName == DataCheck.Name && subject.Surroundings.Evidence.Loss is not null;
+        bool reportsLoss = checkName == DataCheck.Name && subject.Clues.Evidence.Loss is not null;
         if (set.Cause is not { } cause || checkName == cause.Check || reportsLoss)
         {
             return null;
@@ -121,7 +121,7 @@ internal sealed class FixFilter(CheckSubject subject)
     // the memory limit has already been checked.
     private CheckVerdict? WithholdIfRefused(CheckVerdict verdict)
     {
-        bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
+        bool isOnDelete = subject.Get(SetEvidence.Update).IsOnDelete;
         Suggestion fix = verdict.Fix!;
         if (fix is Suggestion.Change || SuggestionRules.FindRefusal(fix, set, isOnDelete) is not { } refusal)
         {
@@ -156,8 +156,8 @@ internal sealed class FixFilter(CheckSubject subject)
     private CheckVerdict? WithholdIfGitOpsReverts(CheckVerdict verdict)
     {
         ObservedWorkload workload = set.Workload;
-        IReadOnlyList<string> writes = GitOpsRules.GetWrites(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
-        if (!subject.Surroundings.Controller.TryGet(out GitOpsController? controller, out _))
+        IReadOnlyList<string> writes = GitOpsRules.GetWrites(verdict.Fix, subject.Get(SetEvidence.Update).IsOnDelete);
+        if (subject.Find(SetEvidence.Controller) is not { } controller)
         {
             return null;
         }

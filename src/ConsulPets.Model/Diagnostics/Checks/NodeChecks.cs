@@ -17,12 +17,13 @@ internal static class NodeChecks
         }
 
         // New sets prefer zones also in a cluster that has none.
-        ObservedPlacement placement = subject.Surroundings.Placement;
+        ObservedPlacement placement = subject.Get(SetEvidence.Placement);
         if (subject.Workload.IsCreatedByModule)
         {
             placement = placement with { Rules = [.. placement.Rules.Where(static rule => !IsZonePreference(rule))] };
         }
-        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out ObservedFailure? failure))
+        Result<IReadOnlyList<ObservedNode>> nodeResult = subject.Read(SetEvidence.Nodes);
+        if (!nodeResult.TryGet(out IReadOnlyList<ObservedNode>? nodes, out ObservedFailure? failure))
         {
             // Running servers prove that there are enough nodes, if the current rules placed them.
             int usedNodeCount = subject
@@ -35,7 +36,7 @@ internal static class NodeChecks
             return usedNodeCount >= replicas && placement.Rules.All(static rule => rule.TopologyKey == Hostname)
                 ? CheckVerdict
                     .Passed($"The servers run on {Phrases.Count(usedNodeCount, "node")}.")
-                    .NameUnread("whether the nodes accept new Pods", isUnread: true)
+                    .NameUnread("whether the nodes accept new Pods", nodeResult)
                 : subject.ReportUnreadable("the nodes", failure);
         }
 
@@ -83,7 +84,7 @@ internal static class NodeChecks
         CheckVerdict verdict = CheckSharedNodes(subject);
         string? risk = SpreadAdvice.DescribeRisk(
             subject.Observation,
-            subject.Surroundings.Placement,
+            subject.Get(SetEvidence.Placement),
             subject.Workload.Replicas
         );
         return risk is null ? verdict : verdict with { Detail = $"{verdict.Detail} {risk}", IsNotable = true };
@@ -107,7 +108,7 @@ internal static class NodeChecks
         {
             return CheckVerdict
                 .Passed($"Each server has its own node.{DescribeZoneRisk(subject)}")
-                .NameUnread("the zones", subject.Surroundings.Nodes);
+                .NameUnread("the zones", subject.Read(SetEvidence.Nodes));
         }
 
         ObservedNode? freeNode = FindFreeNode(subject);
@@ -129,7 +130,7 @@ internal static class NodeChecks
         ObservedWorkload workload = subject.Workload;
 
         // The parameter would replace the constraints that the set has.
-        if (subject.Surroundings.Placement.Rules.Any(static rule => rule.IsSpreadConstraint))
+        if (subject.Get(SetEvidence.Placement).Rules.Any(static rule => rule.IsSpreadConstraint))
         {
             const string Limit =
                 "To require more nodes, use a topology spread over nodes with 'maxSkew' 1, and raise its 'minDomains'.";
@@ -162,22 +163,17 @@ internal static class NodeChecks
             && SuggestionRules.FindRefusal(new Suggestion.Restart(), subject.Observation) is null;
     }
 
-    private static ObservedNode? FindFreeNode(CheckSubject subject)
-    {
-        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
-        {
-            return null;
-        }
-
-        return nodes.FirstOrDefault(node =>
-            PlacementRules.CanScheduleOn(node, subject.Surroundings.Placement)
-            && !subject.Observation.Pods.Any(pod => pod.Node == node.Name)
-        );
-    }
+    private static ObservedNode? FindFreeNode(CheckSubject subject) =>
+        subject
+            .Find(SetEvidence.Nodes)
+            ?.FirstOrDefault(node =>
+                PlacementRules.CanScheduleOn(node, subject.Get(SetEvidence.Placement))
+                && !subject.Observation.Pods.Any(pod => pod.Node == node.Name)
+            );
 
     private static string? DescribeZoneRisk(CheckSubject subject)
     {
-        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
+        if (!subject.Read(SetEvidence.Nodes).TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
         {
             return null;
         }

@@ -27,9 +27,7 @@ internal static class PetSetChecks
         new("Wan", WanChecks.CheckWan, ApplicationsFail + 2),
         new("Update", UpdateChecks.CheckUpdate, QuorumAtRisk + 10, IsSymptom: true),
         new("Versions", UpdateChecks.CheckVersions, QuorumAtRisk + 11, IsSymptom: true),
-        new(ReleaseCheck.Name, ReleaseCheck.Run, DataAtRisk + 2, GetRequiredData: static surroundings =>
-            surroundings.Release
-        ),
+        new(ReleaseCheck.Name, ReleaseCheck.Run, DataAtRisk + 2, Applies: IfAsked(SetEvidence.Release)),
         new("Source", UpdateChecks.CheckSource),
         new("MinQuorum", SizeChecks.CheckMinQuorum),
         new("BootstrapExpect", SizeChecks.CheckBootstrapExpect),
@@ -53,21 +51,12 @@ internal static class PetSetChecks
         // 'Serving' quotes the errors of a peering without its reason.
         new("Peerings", PeeringsCheck.Run, ApplicationsFail - 1),
         new(ComponentsCheck.Name, ComponentsCheck.Run, ApplicationsFail + 6),
-        new(DataCheck.Name, DataCheck.Run, DataAtRisk, GetRequiredData: DataCheck.FindSubject),
+        new(DataCheck.Name, DataCheck.Run, DataAtRisk, Applies: DataCheck.Applies),
         // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown,
         // which fails a gate.
-        new(
-            ColdStartCheck.Name,
-            static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
-            BreaksLater + 3,
-            GetRequiredData: static surroundings => surroundings.ColdStart
-        ),
-        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, GetRequiredData: static surroundings =>
-            surroundings.Deep
-        ),
-        new(MeshCheck.Name, MeshCheck.Run, ApplicationsFail + 7, GetRequiredData: static surroundings =>
-            surroundings.Deep
-        ),
+        new(ColdStartCheck.Name, ColdStartCheck.Run, BreaksLater + 3, Applies: IfAsked(SetEvidence.ColdStart)),
+        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Applies: IsDeep),
+        new(MeshCheck.Name, MeshCheck.Run, ApplicationsFail + 7, Applies: IsDeep),
     ];
 
     /// <summary>The names that docs/checks.md lists.</summary>
@@ -77,24 +66,22 @@ internal static class PetSetChecks
     /// Returns one result per check: first lost data, then the cause, then an unfinished operation, then Failed,
     /// Unknown, Warning, Passed, and Skipped.
     /// </summary>
-    public static IReadOnlyList<ConsulPetSetCheck> Run(
-        PetSetObservation observation,
-        PetSetSurroundings surroundings
-    ) => [.. Evaluate(observation, surroundings).Select(check => CreateResult(check.Name, check.Verdict, observation))];
+    public static IReadOnlyList<ConsulPetSetCheck> Run(PetSetObservation observation, CollectedEvidence evidence) =>
+        [.. Evaluate(observation, evidence).Select(check => CreateResult(check.Name, check.Verdict, observation))];
 
     /// <inheritdoc cref="Run"/>
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Evaluate(
         PetSetObservation observation,
-        PetSetSurroundings surroundings
+        CollectedEvidence evidence
     )
     {
-        var subject = new CheckSubject(observation, surroundings);
-        IEnumerable<Check> checks = Checks.Where(check =>
-            check.GetRequiredData is null || check.GetRequiredData(surroundings) is not null
-        );
+        var subject = new CheckSubject(observation, evidence);
         (Check Check, CheckVerdict Verdict)[] results =
         [
-            .. checks.Select(check => (check, check.Run(subject).SuggestFactsIfUnexplained(observation.Workload))),
+            .. from check in Checks
+            where check.Applies is null || check.Applies(evidence)
+            let verdict = new CheckSubject(observation, evidence).Run(check.Run)
+            select (check, verdict.SuggestFactsIfUnexplained(observation.Workload)),
         ];
         bool hasFailedCheck = results.Any(static result =>
             result.Verdict.Result is CheckResult.Failed or CheckResult.Unknown
@@ -106,7 +93,7 @@ internal static class PetSetChecks
         }
 
         IEnumerable<(Check, CheckVerdict)> sortedResults = results
-            .OrderByDescending(result => result.Check.Name == DataCheck.Name && surroundings.Evidence.Loss is not null)
+            .OrderByDescending(result => result.Check.Name == DataCheck.Name && subject.Clues.Evidence.Loss is not null)
             .ThenBy(result => RankByResult(result.Check.Name, result.Verdict, observation))
             .ThenBy(static result => RankByHarm(result.Check, result.Verdict));
         var filter = new FixFilter(subject);
@@ -135,6 +122,8 @@ internal static class PetSetChecks
     public static bool IsUnanswered(ConsulPetSetCheck check) =>
         check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
 
+    public static bool IsDeep(CollectedEvidence evidence) => evidence.Contains(SetEvidence.Data);
+
     public static ConsulPetSetCheck CreateResult(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()
         {
@@ -150,6 +139,9 @@ internal static class PetSetChecks
             Fix = verdict.Fix?.ToCommandText(observation.Workload),
             Target = [.. verdict.Target],
         };
+
+    private static Func<CollectedEvidence, bool> IfAsked<T>(EvidenceKey<T> key)
+        where T : class => evidence => evidence.Contains(key);
 
     /// <param name="hasFailedCheck">Whether any check fails by itself.</param>
     private static CheckVerdict ReplaceWithCause(CheckVerdict checkVerdict, CheckSubject subject, bool hasFailedCheck)
@@ -219,14 +211,12 @@ internal static class PetSetChecks
     /// <param name="IsSymptom">
     /// Whether the check fails for many causes. It then suggests nothing beside the cause.
     /// </param>
-    /// <param name="GetRequiredData">
-    /// Returns what the command reads only on request. Without it, the check does not run.
-    /// </param>
+    /// <param name="Applies">Returns whether the check runs. Null if it always does.</param>
     private sealed record Check(
         string Name,
         Func<CheckSubject, CheckVerdict> Run,
         int WarningRank = Minor,
         bool IsSymptom = false,
-        Func<PetSetSurroundings, object?>? GetRequiredData = null
+        Func<CollectedEvidence, bool>? Applies = null
     );
 }

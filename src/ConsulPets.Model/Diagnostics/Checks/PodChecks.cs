@@ -136,7 +136,7 @@ internal static class PodChecks
     }
 
     private static bool IsOnFailedNode(CheckSubject subject, ObservedPod pod) =>
-        subject.Surroundings.Nodes.Shows(nodes => nodes.Any(node => node.Name == pod.Node && !node.Ready));
+        (subject.Find(SetEvidence.Nodes) ?? []).Any(node => node.Name == pod.Node && !node.Ready);
 
     private static ObservedWaiting? FindImageProblem(ObservedPod pod) =>
         pod.Waiting.FirstOrDefault(static container => container.IsImageProblem);

@@ -37,7 +37,7 @@ internal static class SecretChecks
             return tokenVerdict;
         }
 
-        Result<IReadOnlyList<AclToken>>? revivedTokens = subject.Surroundings.ServerTokens.IfRead()?.RevivedTokens;
+        Result<IReadOnlyList<AclToken>>? revivedTokens = subject.Read(SetEvidence.ServerTokens).IfRead()?.RevivedTokens;
         if (revivedTokens?.IfRead() is [var firstToken, ..] tokens)
         {
             return CheckVerdict.Warning(
@@ -62,13 +62,13 @@ internal static class SecretChecks
                         + "Protect-ConsulPetSet turns them on while the servers run."
                     : "No security feature is waiting to be enforced."
             )
-            .NameUnread("whether a feature was turned off", subject.Surroundings.Setups)
+            .NameUnread("whether a feature was turned off", subject.Read(SetEvidence.Setups))
             .NameUnread("whether a revoked token works", revivedTokens?.Failure is not null);
     }
 
     private static CheckVerdict? CheckManagementToken(CheckSubject subject)
     {
-        string? problem = subject.Surroundings.ServerTokens.IfRead() switch
+        string? problem = subject.Read(SetEvidence.ServerTokens).IfRead() switch
         {
             { IsRotating: true } => "The replacement of the management token is in progress, or was interrupted. "
                 + "The previous token can still work.",
@@ -94,10 +94,7 @@ internal static class SecretChecks
             return [];
         }
 
-        if (
-            !subject.Surroundings.Setups.TryGet(out IReadOnlyList<ServerSetup>? setups, out _)
-            || setups is not [.., var currentSetup]
-        )
+        if (subject.Read(SetEvidence.Setups).IfRead() is not [.., var currentSetup] setups)
         {
             return [];
         }
@@ -108,7 +105,7 @@ internal static class SecretChecks
                 workload,
                 setups,
                 currentSetup,
-                subject.Surroundings.GossipKeys is not null
+                subject.Read(SetEvidence.GossipKeys).IsApplicable
             ),
         ];
     }
@@ -133,13 +130,14 @@ internal static class SecretChecks
     }
 
     public static CheckVerdict CheckGossipKey(CheckSubject subject) =>
-        subject.Surroundings.GossipKeys switch
+        subject.Read(SetEvidence.GossipKeys) switch
         {
-            null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped(
-                "The servers require no gossip key."
+            { IsApplicable: false } when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } =>
+                CheckVerdict.Skipped("The servers require no gossip key."),
+            { IsApplicable: false } when subject.Observation.Consul is null => CheckVerdict.Skipped(
+                "Cannot read Consul's state."
             ),
-            null when subject.Observation.Consul is null => CheckVerdict.Skipped("Cannot read Consul's state."),
-            null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
+            { IsApplicable: false } => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { IsDenied: true } denial } => subject.ReportUnreadable("the gossip keys", denial),
             { Failure: { } failure } when IsCausedByStoppedMember(subject, failure) => CheckVerdict.Skipped(
                 "The gossip keys were not compared, because a member did not answer while a Pod of Consul is down."
@@ -153,7 +151,7 @@ internal static class SecretChecks
                     $"New servers cannot join. {NewServerKey.DescribeMismatch(subject.Workload, keys)}",
                     keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
                 ),
-            _ when subject.Surroundings.Rotations.GossipKey.Shows(static rotation => rotation.IsUnfinished) =>
+            _ when subject.Get(SetEvidence.Rotations).GossipKey.Shows(static rotation => rotation.IsUnfinished) =>
                 CertificateChecks.ReportUnfinishedRotation("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
             var result
                 when result.Shows(static keys => keys.IsKeyringOutdated) && subject.Observation.HasClientAgents =>
@@ -164,14 +162,14 @@ internal static class SecretChecks
                 ),
             _ => CheckVerdict
                 .Passed("The Secret contains the gossip key in use.")
-                .NameUnread(CertificateChecks.RotationPart, subject.Surroundings.Rotations.GossipKey),
+                .NameUnread(CertificateChecks.RotationPart, subject.Get(SetEvidence.Rotations).GossipKey),
         };
 
     // Consul asks every member, also one whose stop gossip has not noticed yet. Other checks report that Pod.
     private static bool IsCausedByStoppedMember(CheckSubject subject, ObservedFailure failure)
     {
         bool isServerDown = subject.Observation.Pods.Any(static pod => !pod.Ready || pod.Deleting);
-        bool isAgentDown = subject.Surroundings.Components.Shows(static components => components.IsAgentDown);
+        bool isAgentDown = subject.Find(SetEvidence.Components) is { IsAgentDown: true };
         return failure.Message.Contains("nodes reported success", StringComparison.Ordinal)
             && (isServerDown || isAgentDown);
     }
@@ -184,7 +182,7 @@ internal static class SecretChecks
             return ReportUnknownTokens(subject, serversWithUnknownToken);
         }
 
-        if (subject.Surroundings.ServerTokens.Shows(static tokens => tokens.LacksDnsToken))
+        if (subject.Read(SetEvidence.ServerTokens).Shows(static tokens => tokens.LacksDnsToken))
         {
             return CheckVerdict.Failed(
                 "DNS queries fail, because Consul does not know the servers' token for DNS. "
@@ -193,7 +191,7 @@ internal static class SecretChecks
             );
         }
 
-        if (subject.Surroundings.ServerTokens.IfRead() is { ServersWithoutDns: [_, ..] serversWithoutDns })
+        if (subject.Read(SetEvidence.ServerTokens).IfRead() is { ServersWithoutDns: [_, ..] serversWithoutDns })
         {
             return CheckVerdict.Failed(
                 $"DNS queries fail on {Phrases.List(serversWithoutDns)}. "
@@ -204,15 +202,13 @@ internal static class SecretChecks
 
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
         // before the token was lost.
-        string[] serversWithIncompleteEntry = subject.Surroundings.Catalog.TryGet(
-            out IReadOnlyList<CatalogNode>? nodes,
-            out _
-        )
+        IReadOnlyList<CatalogNode>? nodes = subject.Read(SetEvidence.Catalog).IfRead();
+        string[] serversWithIncompleteEntry = nodes is not null
             ? [.. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes).Select(static pod => pod.Name)]
             : [];
         // A new release rejects updates until its Job has set the tokens, so an old rejection proves nothing.
         IEnumerable<string> serversRejectedOnce =
-            from log in subject.Surroundings.Serving.Logs.Items
+            from log in subject.Get(SetEvidence.Serving).Logs.Items
             from line in RepeatedLine.GetCurrentWarnings(log)
             where CatalogRules.IsRejection(line.Text)
             where subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
@@ -265,7 +261,7 @@ internal static class SecretChecks
     // election.
     private static string[] FindServersThatKeepLogging(CheckSubject subject, Func<string, bool> matches)
     {
-        return [.. subject.Surroundings.Serving.Logs.Items.Where(KeepsLogging).Select(static log => log.Pod)];
+        return [.. subject.Get(SetEvidence.Serving).Logs.Items.Where(KeepsLogging).Select(static log => log.Pod)];
 
         bool KeepsLogging(LogTail log)
         {
@@ -322,7 +318,7 @@ internal static class SecretChecks
             + "so services and checks that are registered there are not updated.";
         // A set from the user's manifest can mount its token elsewhere.
         if (
-            subject.Surroundings.Serving.ClientService is null
+            subject.Get(SetEvidence.Serving).ClientService is null
             || workload is not { Credentials.Token: not null, ServiceName: { } service }
         )
         {

@@ -67,7 +67,7 @@ internal static class SizeChecks
     /// </summary>
     public static CheckVerdict CheckBootstrapExpect(CheckSubject subject)
     {
-        if (subject.Surroundings.Bootstrap.TryGet(out ObservedBootstrap? bootstrap, out ObservedFailure? failure))
+        if (subject.Read(SetEvidence.Bootstrap).TryGet(out ObservedBootstrap? bootstrap, out ObservedFailure? failure))
         {
             bool lacksEvidence = bootstrap is { Fixed: null, Configured: [] } && subject.Observation.Consul is null;
             return CheckBootstrapExpect(subject, bootstrap).NameUnread("the value that the servers use", lacksEvidence);
@@ -77,7 +77,7 @@ internal static class SizeChecks
             GetReportedBootstrapExpect(subject).Any() || subject.CheckConsulIsReadable(needsRaft: false) is null;
         return failure.ErrorId == ErrorId.KubernetesForbidden && canAskServers
             ? CheckBootstrapExpect(subject, new ObservedBootstrap([], null))
-                .NameUnread("the value in the ConfigMaps", isUnread: true)
+                .NameUnread("the value in the ConfigMaps", subject.Read(SetEvidence.Bootstrap))
             : subject.ReportUnreadable("bootstrap_expect", failure);
     }
 
@@ -123,7 +123,7 @@ internal static class SizeChecks
 
         // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is
         // applied.
-        return subject.Surroundings.Update.IsOnDelete
+        return subject.Get(SetEvidence.Update).IsOnDelete
             ? CheckVerdict.Warning($"{detail} Correct the manifest, apply it, and run Update-ConsulPetSet.", null)
             : CheckVerdict.Warning(
                 $"{detail} Set the update strategy to OnDelete. Then correct the manifest, apply it, "
@@ -140,7 +140,8 @@ internal static class SizeChecks
     /// </summary>
     public static CheckVerdict CheckMinQuorum(CheckSubject subject)
     {
-        if (!subject.Surroundings.Autopilot.TryGet(out AutopilotConfiguration? autopilot, out ObservedFailure? failure))
+        Result<AutopilotConfiguration> result = subject.Read(SetEvidence.Autopilot);
+        if (!result.TryGet(out AutopilotConfiguration? autopilot, out ObservedFailure? failure))
         {
             return subject.CheckConsulIsReadable() ?? subject.ReportUnreadable("Autopilot's configuration", failure);
         }

@@ -22,13 +22,13 @@ internal static class UpdateChecks
             return CheckVerdict.Warning("Kubernetes has not processed the latest change yet.", subject.SuggestWait());
         }
 
-        bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
+        bool isOnDelete = subject.Get(SetEvidence.Update).IsOnDelete;
         IReadOnlyList<ObservedPod> outdatedPods = FindOutdatedPods(subject.Observation);
         if (outdatedPods.Count == 0)
         {
             return CheckPendingSettings(subject)
                 ?? CheckFinishedRollout(subject, isOnDelete)
-                    .NameUnread("changes of the ConfigMaps", subject.Surroundings.Settings);
+                    .NameUnread("changes of the ConfigMaps", subject.Read(SetEvidence.Settings));
         }
 
         string[] names = [.. outdatedPods.Select(static pod => pod.Name)];
@@ -75,7 +75,7 @@ internal static class UpdateChecks
 
     private static CheckVerdict? CheckPendingSettings(CheckSubject subject)
     {
-        if (!subject.Surroundings.Settings.TryGet(out ConfigMapChange? settings, out _))
+        if (!subject.Read(SetEvidence.Settings).TryGet(out ConfigMapChange? settings, out _))
         {
             return null;
         }
@@ -97,17 +97,19 @@ internal static class UpdateChecks
     // Many accounts cannot read the source, so this check is never unknown.
     public static CheckVerdict CheckSource(CheckSubject subject)
     {
-        PetSetSurroundings surroundings = subject.Surroundings;
-        if (surroundings.Controller.TryGet(out GitOpsController? controller, out _))
+        Result<GitOpsController> controllerResult = subject.Read(SetEvidence.Controller);
+        Result<SourceDifferences> sourceResult = subject.Read(SetEvidence.Source);
+        if (controllerResult.TryGet(out GitOpsController? controller, out _))
         {
-            bool isUnread = controller.ReadError is not null || surroundings.Source.Failure is not null;
-            return CheckGitOpsSource(subject, controller).NameUnread("whether the set differs from Git", isUnread);
+            const string Part = "whether the set differs from Git";
+            return CheckGitOpsSource(subject, controller)
+                .NameUnread(Part, sourceResult)
+                .NameUnread(Part, controller.ReadError is not null && sourceResult.Failure is null);
         }
 
-        if (surroundings.Source.TryGet(out SourceDifferences? source, out ObservedFailure? reason))
+        if (sourceResult.TryGet(out SourceDifferences? source, out ObservedFailure? reason))
         {
-            return CheckDifferences(subject, source)
-                .NameUnread("whether Argo CD applies the set", surroundings.Controller);
+            return CheckDifferences(subject, source).NameUnread("whether Argo CD applies the set", controllerResult);
         }
 
         if (!reason.IsNotApplicable)
@@ -115,7 +117,7 @@ internal static class UpdateChecks
             return CapacityChecks.SkipAsUnreadable("the source", reason);
         }
 
-        return surroundings.Controller.Failure is { } failure
+        return controllerResult.Failure is { } failure
             ? CheckVerdict.Skipped(
                 "No label or annotation shows that another tool applies the set, "
                     + $"but Argo CD might still apply it. {failure.Message}"
@@ -238,8 +240,8 @@ internal static class UpdateChecks
             workload.Kind == PetSetKind.DaemonSet
             || workload.Replicas == 0
             || workload.UpdateRevision is null
-            || subject.Surroundings.Update.CurrentRevision is null
-            || subject.Surroundings.Update.CurrentRevision == workload.UpdateRevision;
+            || subject.Get(SetEvidence.Update).CurrentRevision is null
+            || subject.Get(SetEvidence.Update).CurrentRevision == workload.UpdateRevision;
         return isFinished
             ? CheckVerdict.Passed("All servers run the newest revision.")
             : CheckVerdict.Warning(
@@ -273,8 +275,7 @@ internal static class UpdateChecks
         };
         string detail = $"{controller.Title} applies the set. {mode}";
         if (
-            subject.Surroundings.Source.TryGet(out SourceDifferences? source, out _)
-            && source.Values is [_, ..] values
+            subject.Find(SetEvidence.Source) is { Values: [_, ..] values } source
             && controller is { IsSynced: false, Mode: not SyncMode.Unknown }
             && UnfinishedOperation.Describe(subject.Workload) is null
         )
@@ -287,7 +288,7 @@ internal static class UpdateChecks
         }
 
         return CheckVerdict.Passed(
-            subject.Surroundings.Update.IsOnDelete || subject.Workload.Partition > 0
+            subject.Get(SetEvidence.Update).IsOnDelete || subject.Workload.Partition > 0
                 ? detail
                 : $"{detail} Kubernetes rolls out each commit itself, as is usual. To let updates wait for Raft, use "
                     + $"the update strategy OnDelete. See {GitOpsRules.Runbook}."

@@ -36,16 +36,14 @@ internal static partial class WanChecks
     public static ObservedReplication? FindReplicationStatus(CheckSubject subject)
     {
         IEnumerable<ObservedReplication> loggedFailures =
-            from line in subject.Surroundings.Serving.Logs.Items.SelectMany(RepeatedLine.GetCurrentWarnings)
+            from line in subject.Get(SetEvidence.Serving).Logs.Items.SelectMany(RepeatedLine.GetCurrentWarnings)
             where
                 subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
                 && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             let match = NoPathPattern().Match(line.Text)
             where match.Success
             select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
-        return subject.Surroundings.Replication.TryGet(out ObservedReplication? replication, out _)
-            ? replication
-            : loggedFailures.FirstOrDefault();
+        return subject.Find(SetEvidence.Replication) ?? loggedFailures.FirstOrDefault();
     }
 
     public static CheckVerdict CheckWan(CheckSubject subject)
@@ -65,7 +63,7 @@ internal static partial class WanChecks
             || replication.IsHealthy(subject.Observation)
         )
         {
-            return gossipVerdict.NameUnread("the replication of ACLs", subject.Surroundings.Replication);
+            return gossipVerdict.NameUnread("the replication of ACLs", subject.Read(SetEvidence.Replication));
         }
 
         string? reason = replication.Error switch
@@ -109,13 +107,13 @@ internal static partial class WanChecks
             return unreadVerdict;
         }
 
-        if (subject.Surroundings.Wan.Failure is { } failure)
+        if (subject.Read(SetEvidence.Wan).Failure is { } failure)
         {
             return subject.ReportUnreadable("the WAN pool", failure);
         }
 
         if (
-            !subject.Surroundings.Wan.TryGet(out ObservedWan? wan, out _)
+            !subject.Read(SetEvidence.Wan).TryGet(out ObservedWan? wan, out _)
             || wan is { OtherDatacenters: [], JoinAddresses: [] }
         )
         {

@@ -7,7 +7,8 @@ internal static class ComponentsCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        if (!subject.Surroundings.Components.TryGet(out ObservedComponents? components, out ObservedFailure? failure))
+        Result<ObservedComponents> result = subject.Read(SetEvidence.Components);
+        if (!result.TryGet(out ObservedComponents? components, out ObservedFailure? failure))
         {
             return failure.IsNotApplicable
                 ? CheckVerdict.Skipped("Not checked: the components need servers with a leader.")
@@ -15,7 +16,7 @@ internal static class ComponentsCheck
         }
 
         bool hasAgents = components.Items.Any(static component => component.Role == ObservedComponent.Client);
-        return Evaluate(components, subject.Observation.ObservedAt, isDeep: subject.Surroundings.Deep is not null)
+        return Evaluate(components, subject.Observation.ObservedAt, isDeep: subject.IsDeep)
             .NameUnread(
                 "whether the agents are members",
                 hasAgents && !AgentPodRules.ShowsAllMembers(subject.Observation)
@@ -24,7 +25,7 @@ internal static class ComponentsCheck
 
     /// <summary>Returns the components that this check reports, so that no other check explains them again.</summary>
     public static ObservedComponent[] FindReported(CheckSubject subject) =>
-        subject.Surroundings.Components.TryGet(out ObservedComponents? components, out _)
+        subject.Find(SetEvidence.Components) is { } components
             ? new ComponentFaults(components, subject.Observation.ObservedAt).Lasting
             : [];
 

@@ -24,7 +24,7 @@ internal static class ApplicationsCheck
             return CheckVerdict.Unknown(reason);
         }
 
-        Result<ObservedApplications> readResult = subject.Surroundings.Deep!.Applications;
+        Result<ObservedApplications> readResult = subject.Read(SetEvidence.Applications);
         if (!readResult.TryGet(out ObservedApplications? observation, out ObservedFailure? failure))
         {
             return CheckVerdict.Unknown(
@@ -74,7 +74,7 @@ internal static class ApplicationsCheck
             }
         }
 
-        return subject.Surroundings.Deep.Discovery.NameGaps(ReportSuccess(subject, observation));
+        return subject.Get(SetEvidence.Discovery).NameGaps(ReportSuccess(subject, observation));
     }
 
     private static CheckVerdict ReportMissingService(CheckSubject subject, string service)
@@ -285,7 +285,7 @@ internal static class ApplicationsCheck
             ),
         ];
         bool isDenied = observation.Results.Any(static result => result.Outcome == EndpointOutcome.NotFound);
-        string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
+        string[] notes = [.. subject.Get(SetEvidence.Discovery).Describe(subject.Observation)];
         if (notes.Length > 0)
         {
             notes = [.. notes, "That concerns single applications, and not the servers."];
@@ -325,9 +325,7 @@ internal static class ApplicationsCheck
     private static bool NeedsClientCertificate(CheckSubject subject, EndpointResult result) =>
         result.ClientEndpoint is { Kind: EndpointKind.Https } endpoint
         && endpoint.Port.Target == endpoint.ListeningPort
-        && subject.Surroundings.Certificates.Shows(static certificates =>
-            certificates.Any(static certificate => certificate.AsksForClient)
-        );
+        && (subject.Find(SetEvidence.Certificates) ?? []).Any(static certificate => certificate.AsksForClient);
 
     private static string DescribeCA(CheckSubject subject) =>
         subject.Workload.Credentials.CACertificate is { } ca

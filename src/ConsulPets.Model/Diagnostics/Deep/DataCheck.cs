@@ -10,20 +10,21 @@ internal static class DataCheck
     private const string SnapshotWarning =
         "Save no snapshot before that, because a snapshot makes the difference permanent.";
 
-    /// <summary>Returns what the check judges. Null if it does not run.</summary>
-    public static object? FindSubject(PetSetSurroundings surroundings) =>
-        surroundings.Evidence.Loss ?? (object?)surroundings.Deep ?? surroundings.Entries;
+    public static bool Applies(CollectedEvidence evidence) =>
+        evidence.Find(SetEvidence.CauseFacts)?.Loss is not null
+        || PetSetChecks.IsDeep(evidence)
+        || evidence.Find(SetEvidence.Entries) is not null;
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        if (subject.Surroundings.Evidence.Loss is { } loss)
+        if (subject.Clues.Evidence.Loss is { } loss)
         {
             return CheckVerdict.FromCause(loss.ToCause(subject.Workload));
         }
 
-        CheckVerdict comparison = subject.Surroundings.Deep is { } deep
-            ? Run(subject, deep.Data)
-            : CheckEntries(subject, subject.Surroundings.Entries!);
+        CheckVerdict comparison = subject.IsDeep
+            ? Run(subject, subject.Get(SetEvidence.Data))
+            : CheckEntries(subject, subject.Get(SetEvidence.Entries));
         return comparison.Result == CheckResult.Passed ? AddIdentity(subject, comparison) : comparison;
     }
 
@@ -45,7 +46,7 @@ internal static class DataCheck
     // Servers that agree with each other can all have started empty.
     private static CheckVerdict AddIdentity(CheckSubject subject, CheckVerdict comparison)
     {
-        string? identity = subject.Surroundings.Evidence.Identity;
+        string? identity = subject.Clues.Evidence.Identity;
         if (DataLossAdvice.DescribeMissingComparison(identity, subject.Workload) is { } reason)
         {
             return CheckVerdict.Skipped($"{comparison.Detail} {reason}");

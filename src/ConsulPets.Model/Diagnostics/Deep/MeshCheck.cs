@@ -9,7 +9,7 @@ internal static class MeshCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        MeshFaults? faults = subject.Surroundings.Deep!.Mesh;
+        MeshFaults? faults = subject.Read(SetEvidence.Mesh).IfRead();
         if (faults is { HasFaults: true })
         {
             return ReportFaults(faults, subject);

@@ -20,7 +20,7 @@ internal static class MeshCACheck
             return certificates;
         }
 
-        SigningTrial? trial = subject.Surroundings.Signing;
+        SigningTrial? trial = subject.Read(SetEvidence.Signing).IfRead();
         if (trial?.Fault is { } fault)
         {
             return ReportFault(subject, fault, trial.Settings);
@@ -84,9 +84,9 @@ internal static class MeshCACheck
 
     private static CheckVerdict CheckCertificates(CheckSubject subject)
     {
-        if (!subject.Surroundings.MeshCA.TryGet(out ObservedMeshCA? ca, out _))
+        if (!subject.Read(SetEvidence.MeshCA).TryGet(out ObservedMeshCA? ca, out _))
         {
-            return subject.Surroundings.MeshCA.Failure switch
+            return subject.Read(SetEvidence.MeshCA).Failure switch
             {
                 null when subject.HasLeader => CheckVerdict.Skipped("The service mesh is off."),
                 { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed(
@@ -207,7 +207,7 @@ internal static class MeshCACheck
     private static CheckVerdict CheckLogs(CheckSubject subject, CheckVerdict certificates)
     {
         var log = new MeshCALog(subject);
-        Suggestion? fix = subject.Surroundings.Signing is null
+        Suggestion? fix = subject.Find(SetEvidence.Signing) is null
             ? new Suggestion.Show($"Test-ConsulPetSet {subject.Name} -Deep")
             : null;
         LogLine[] startErrors = log.FindStartErrors();

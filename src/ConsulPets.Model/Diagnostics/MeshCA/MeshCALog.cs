@@ -14,7 +14,7 @@ internal sealed partial class MeshCALog
     public MeshCALog(CheckSubject subject)
     {
         this.subject = subject;
-        IReadOnlyList<LogTail> allLogs = subject.Surroundings.Serving.Logs.Items;
+        IReadOnlyList<LogTail> allLogs = subject.Get(SetEvidence.Serving).Logs.Items;
         DateTimeOffset lastStart = allLogs
             .SelectMany(static log => log.Lines)
             .Where(static line => ShowsStart(line.Text))

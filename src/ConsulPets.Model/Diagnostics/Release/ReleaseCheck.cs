@@ -21,9 +21,9 @@ internal static partial class ReleaseCheck
     {
         ObservedWorkload servers = subject.Observation.Workload;
         CheckVerdict verdict = Evaluate(
-            subject.Surroundings.Release!,
+            subject.Get(SetEvidence.Release),
             subject.Observation.ObservedAt,
-            subject.Surroundings.Deep is not null
+            subject.IsDeep
         );
         return servers is { ReleaseChange.IsHeld: true, IsOnDelete: true } ? DescribeHold(servers, verdict) : verdict;
     }

@@ -13,7 +13,7 @@ internal static class ServingCheck
     public static CheckVerdict Run(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
-        ObservedServing serving = subject.Surroundings.Serving;
+        ObservedServing serving = subject.Get(SetEvidence.Serving);
         IReadOnlyList<RepeatedLine> lines = FindRepeatedLines(subject);
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
@@ -24,7 +24,7 @@ internal static class ServingCheck
             CheckBlockedEndpoints(set, serving),
             PreferUnfinishedRollout(subject, routes.CheckAbandonedSelector()),
             routes.FindProblem(),
-            LimitRules.CheckRateLimits(set, subject.Surroundings.Loads.Items),
+            LimitRules.CheckRateLimits(set, subject.Get(SetEvidence.Loads).Items),
             LimitRules.CheckConnections(set, serving),
             CheckRepeatedErrors(set, serving, lines),
         ];
@@ -49,7 +49,7 @@ internal static class ServingCheck
         return
         [
             .. RepeatedLine
-                .FindAll(subject.Surroundings.Serving.Logs.Items, subject.Observation.ObservedAt)
+                .FindAll(subject.Get(SetEvidence.Serving).Logs.Items, subject.Observation.ObservedAt)
                 .Where(line => line.Meaning.IsHarmful || reportedAddress is null || line.Sender != reportedAddress),
         ];
     }
@@ -81,8 +81,8 @@ internal static class ServingCheck
     {
         Cause? cause = LimitRules.FindCpuThrottling(
             subject.Observation,
-            subject.Surroundings.Serving.Throttling,
-            subject.Surroundings.Limits
+            subject.Get(SetEvidence.Serving).Throttling,
+            subject.Get(SetEvidence.Limits)
         );
         CheckResult result = Causes.HasSymptoms(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
         return cause is null ? null : CheckVerdict.FromCause(cause) with { Result = result };
@@ -92,7 +92,9 @@ internal static class ServingCheck
     {
         KeyValuePair<string, ObservedReads>[] failingServers =
         [
-            .. subject.Surroundings.Serving.Reads.Where(static server => server.Value.Result != ReadResult.Answered),
+            .. subject
+                .Get(SetEvidence.Serving)
+                .Reads.Where(static server => server.Value.Result != ReadResult.Answered),
         ];
         if (failingServers.Length == 0)
         {
@@ -237,13 +239,13 @@ internal static class ServingCheck
             ? verdict
             : subject
                 .RecentLogs.NameGaps(verdict)
-                .NameUnread("the Services", subject.Surroundings.Serving.Services)
+                .NameUnread("the Services", subject.Get(SetEvidence.Serving).Services)
                 .NameUnread(
                     "whether the Services select all servers during this change",
                     !PinnedServiceRule.CanCheck(subject.Observation)
                 )
-                .NameUnread("the refused requests", subject.Surroundings.Loads.UnreadPods)
-                .NameUnread("the connections and the CPU", subject.Surroundings.Serving.ServersWithoutUsage);
+                .NameUnread("the refused requests", subject.Get(SetEvidence.Loads).UnreadPods)
+                .NameUnread("the connections and the CPU", subject.Get(SetEvidence.Serving).ServersWithoutUsage);
 
     private static Suggestion SuggestLogs(PetSetObservation set) => Suggestion.ShowWarnings(set.Workload.Name);
 }

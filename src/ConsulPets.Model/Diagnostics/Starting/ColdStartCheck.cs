@@ -9,8 +9,9 @@ internal static class ColdStartCheck
 {
     public const string Name = "ColdStart";
 
-    public static CheckVerdict Run(CheckSubject subject, ObservedStart start)
+    public static CheckVerdict Run(CheckSubject subject)
     {
+        ObservedStart start = subject.Get(SetEvidence.ColdStart);
         StartProblem[] problems = [.. FindProblems(subject, start).OfType<StartProblem>()];
         if (problems.Length > 0)
         {
@@ -25,12 +26,12 @@ internal static class ColdStartCheck
         if (DescribeUncheckedPart(subject, start) is { } reason)
         {
             string detail = $"The check did not run to its end, so the set might not start again. {reason}";
-            return subject.Surroundings.Deep is null ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
+            return subject.IsDeep ? CheckVerdict.Unknown(detail) : CheckVerdict.Skipped(detail);
         }
 
         // A role that is bound to a namespace never reads nodes.
         return ReportSuccess(subject, start)
-            .NameUnread("whether the nodes accept all servers", subject.Surroundings.Nodes)
+            .NameUnread("whether the nodes accept all servers", subject.Read(SetEvidence.Nodes))
             .NameUnread("the volume claims", subject.Observation.ClaimsRefusal is not null)
             .NameUnread("the content", start.UnreadFiles);
     }
@@ -81,7 +82,7 @@ internal static class ColdStartCheck
         }
 
         bool isAllRead =
-            subject.Surroundings.Nodes.Failure is null
+            subject.Read(SetEvidence.Nodes).Failure is null
             && subject.Observation.ClaimsRefusal is null
             && start.UnreadFiles.Count == 0;
         return CheckVerdict.Passed(
@@ -174,8 +175,8 @@ internal static class ColdStartCheck
 
     private static StartProblem? CheckNodes(CheckSubject subject)
     {
-        ObservedPlacement placement = subject.Surroundings.Placement;
-        if (!subject.Surroundings.Nodes.TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
+        ObservedPlacement placement = subject.Get(SetEvidence.Placement);
+        if (!subject.Read(SetEvidence.Nodes).TryGet(out IReadOnlyList<ObservedNode>? nodes, out _))
         {
             return null;
         }

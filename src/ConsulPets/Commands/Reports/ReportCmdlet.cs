@@ -144,8 +144,8 @@ public abstract class ReportCmdlet : PetSetCmdlet
 
     private async Task<int> AddAsync(PetSetChecker checker, ObservedWorkload set)
     {
-        (PetSetObservation observation, PetSetSurroundings surroundings) = await checker.ObserveAsync(set, StopToken);
-        sets.Add(ReportedSet.FromObservation(observation, surroundings));
+        (PetSetObservation observation, CollectedEvidence evidence) = await checker.ObserveAsync(set, StopToken);
+        sets.Add(ReportedSet.FromObservation(observation, evidence));
         return sets.Count - 1;
     }
 

@@ -1,25 +1,33 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Security;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <content>What the causes need. No request fails the command, or delays it for long.</content>
-internal sealed partial class DiagnosisReader
+/// <summary>Reads what the causes need. No request fails the command, or delays it for long.</summary>
+/// <param name="store">It has the rows of <see cref="SetReaders"/>.</param>
+internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
 {
+    private readonly ClusterConnection cluster = store.Cluster;
+    private readonly ObservedWorkload workload = set.Workload;
+
+    /// <summary>Creates a reader that shares no evidence with the checks.</summary>
+    public CauseReader(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
+        : this(SetReaders.CreateStore(cluster, set, EvidenceStore.ShortTimeout, cancellationToken), set) { }
+
+    /// <inheritdoc cref="UnmanagedCauses.Find"/>
+    public async Task<Cause?> FindUnmanagedCauseAsync(UnmanagedWorkload unmanaged) =>
+        UnmanagedCauses.Find(unmanaged, await AddSymptomsAsync(new Evidence()));
+
     /// <summary>Returns the observation with its cause and what each server reports itself, and the evidence.</summary>
-    public async Task<(PetSetObservation Set, Evidence Evidence)> DiagnoseAsync(CancellationToken cancellationToken)
+    public async Task<(PetSetObservation Set, Evidence Evidence)> DiagnoseAsync()
     {
-        Task<DataHistory> historyTask = ReadHistoryAsync(cancellationToken);
+        Task<DataHistory> history = store.GetAsync(SetReaders.History);
         var evidence = new Evidence
         {
-            Catalogs = await ReadOrEmptyAsync(
-                timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken),
-                cancellationToken
-            ),
-            Loss = DataLoss.Find(set, await historyTask),
-            Identity = DataIdentity.Find(set, await historyTask),
+            Catalogs = await ReadOrEmptyAsync(timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken)),
+            Loss = DataLoss.Find(set, await history),
+            Identity = DataIdentity.Find(set, await history),
         };
         if (!Causes.HasSymptoms(set))
         {
@@ -27,13 +35,12 @@ internal sealed partial class DiagnosisReader
         }
 
         ReadAhead.DiscardPrefetchedResponses();
-        Task<Evidence> symptoms = AddSymptomsAsync(evidence, cancellationToken);
+        Task<Evidence> symptoms = AddSymptomsAsync(evidence);
         IReadOnlyList<ObservedServer> servers = set.Servers;
         if (servers.Count == 0)
         {
-            servers = await ReadOrEmptyAsync(
-                timeoutToken => cluster.Observer.ReadServersAsync(workload, set.Pods, timeoutToken),
-                cancellationToken
+            servers = await ReadOrEmptyAsync(timeoutToken =>
+                cluster.Observer.ReadServersAsync(workload, set.Pods, timeoutToken)
             );
         }
 
@@ -47,63 +54,56 @@ internal sealed partial class DiagnosisReader
         bool mayLackCapacity = cause is { Kind: CauseKind.VolumeFull or CauseKind.OutOfMemory } or { IsVague: true };
         if (mayLackCapacity || (cause is null && hasNoReport))
         {
-            evidence = await AddCapacityAsync(evidence, cancellationToken);
+            evidence = await AddCapacityAsync(evidence);
         }
 
         if (cause is { CanFollowChange: true } or { IsVague: true })
         {
-            evidence = await AddConfigurationAsync(observation, evidence, cancellationToken);
+            evidence = await AddConfigurationAsync(observation, evidence);
         }
 
         return (observation with { Cause = Causes.Find(observation, evidence) }, evidence);
     }
 
-    private Task<DataHistory> ReadHistoryAsync(CancellationToken cancellationToken) =>
-        history ??= new DataHistoryReader(cluster, set)
-        {
-            ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync,
-        }.ReadAsync(cancellationToken);
-
-    private async Task<Evidence> AddSymptomsAsync(Evidence evidence, CancellationToken cancellationToken)
+    private async Task<Evidence> AddSymptomsAsync(Evidence evidence)
     {
         ObservedPod[] unreadyPods = [.. set.Pods.Where(static pod => !pod.Ready)];
         IEnumerable<string> objectUids = unreadyPods
             .Select(static pod => pod.Uid)
             .Concat(set.Claims.Where(static claim => claim.Phase == "Pending").Select(static claim => claim.Uid))
             .Concat(set.Pods.Count < workload.Replicas ? [workload.Uid] : []);
-        Task<ObservedWarning[]> warnings = ReadEachAsync(objectUids, ReadEventsAsync, cancellationToken);
+        Task<ObservedWarning[]> warnings = ReadEachAsync(objectUids, ReadEventsAsync);
 
-        // A list of all nodes is slow in a large cluster, but the checks have it anyway.
-        IEnumerable<string?> nodeNames = nodes is null
-            ? unreadyPods.Select(static pod => pod.Node).Where(static node => node is not null).Distinct()
-            : [null];
-        Task<ObservedNode[]> podNodes = ReadEachAsync(
-            nodeNames,
-            (name, timeoutToken) => nodes ?? ReadNodesAsync(name, timeoutToken),
-            cancellationToken
-        );
+        Task<IReadOnlyList<ObservedNode>> podNodes = ReadNodesAsync(unreadyPods);
         IEnumerable<(ObservedPod Pod, ObservedContainer Container)> logSources =
             from pod in set.Pods
             from container in pod.Containers
             where ShouldReadLog(pod, container)
             select (pod, container);
-        Task<LogTail[]> logs = ReadEachAsync(
-            logSources,
-            (source, timeoutToken) => ReadLogAsync(source.Pod, source.Container, timeoutToken),
-            cancellationToken
+        Task<LogTail[]> logs = ReadEachAsync(logSources, (source, timeoutToken) =>
+            ReadLogAsync(source.Pod, source.Container, timeoutToken)
         );
-        Task<IReadOnlyList<ObservedCertificate>> serverCertificates = ReadOrEmptyAsync(
-            ReadCertificatesAsync,
-            cancellationToken
-        );
+        Task<IReadOnlyList<ObservedCertificate>?> serverCertificates = store.FindAsync(SetEvidence.Certificates);
         await Task.WhenAll(warnings, podNodes, logs, serverCertificates);
         return evidence with
         {
             Warnings = await warnings,
             Nodes = await podNodes,
             Logs = await logs,
-            Certificates = await serverCertificates,
+            Certificates = await serverCertificates ?? [],
         };
+    }
+
+    // A list of all nodes is slow in a large cluster, but the checks have it anyway.
+    private async Task<IReadOnlyList<ObservedNode>> ReadNodesAsync(ObservedPod[] pods)
+    {
+        if (store.HasStarted(SetEvidence.Nodes))
+        {
+            return await store.FindAsync(SetEvidence.Nodes) ?? [];
+        }
+
+        IEnumerable<string> names = pods.Select(static pod => pod.Node).OfType<string>().Distinct();
+        return await ReadEachAsync(names, (name, token) => SetReaders.ReadNodesAsync(cluster.Api, name, token));
     }
 
     private static bool ShouldReadLog(ObservedPod pod, ObservedContainer container)
@@ -113,22 +113,17 @@ internal sealed partial class DiagnosisReader
         return !pod.Deleting && hasLog && isRelevant;
     }
 
-    private async Task<Evidence> AddCapacityAsync(Evidence evidence, CancellationToken cancellationToken)
+    private async Task<Evidence> AddCapacityAsync(Evidence evidence)
     {
-        Task<ObservedLimits?> limitsTask = cluster.ReadOptionalAsync(
-            async timeoutToken => capacity.GetLimits(await ReadWorkloadAsync(timeoutToken)),
-            cancellationToken
+        Task<ObservedLimits?> limits = store.FindAsync(SetEvidence.Limits);
+        IReadOnlyList<JsonElement> storageClasses = await ReadOrEmptyAsync(timeoutToken =>
+            cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, timeoutToken)
         );
-        IReadOnlyList<JsonElement> storageClasses = await ReadOrEmptyAsync(
-            timeoutToken => cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, timeoutToken),
-            cancellationToken
-        );
-        ObservedLimits resourceLimits = await limitsTask ?? new ObservedLimits();
         return evidence with
         {
-            Limits = resourceLimits,
-            Disks = (await capacity.ReadDisksAsync(cancellationToken)).Items,
-            Throttling = (await capacity.MeasureThrottlingAsync(resourceLimits, cancellationToken)).Items,
+            Limits = await limits ?? new ObservedLimits(),
+            Disks = (await store.GetAsync(SetEvidence.Disks)).Items,
+            Throttling = (await store.GetAsync(SetReaders.Throttling)).Items,
             CannotExpand = storageClasses.Any(storageClass =>
                 !storageClass.Is("allowVolumeExpansion")
                 && set.Claims.Any(claim => claim.StorageClass == storageClass.Name())
@@ -136,31 +131,23 @@ internal sealed partial class DiagnosisReader
         };
     }
 
-    private async Task<Evidence> AddConfigurationAsync(
-        PetSetObservation observation,
-        Evidence evidence,
-        CancellationToken cancellationToken
-    )
+    private async Task<Evidence> AddConfigurationAsync(PetSetObservation observation, Evidence evidence)
     {
-        Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation, cancellationToken);
+        Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation);
         IEnumerable<ObservedPod> unreachablePods = new Clues(
             observation,
             new Evidence()
         ).PersistentlyUnhealthyPods.Where(pod =>
             set.ConsulRefusal is null && observation.Servers.All(server => server.Pod != pod.Name)
         );
-        Task<(string Pod, string Answer)[]> answers = ReadEachAsync(
-            unreachablePods,
-            QueryInsidePodAsync,
-            cancellationToken
-        );
-        TemplateSources? template = await cluster.ReadOptionalAsync(ReadSourcesAsync, cancellationToken);
+        Task<(string Pod, string Answer)[]> answers = ReadEachAsync(unreachablePods, QueryInsidePodAsync);
+        TemplateSources? template = await FindAsync(token => SetReaders.ReadSourcesAsync(store, token));
         return evidence with
         {
             Start = template is null ? null : StartReader.Read(observation, template),
             Changes = template is null
                 ? []
-                : await new ChangeReader(cluster, observation, template).ReadAsync(cancellationToken),
+                : await new ChangeReader(cluster, observation, template).ReadAsync(store.StopToken),
             GossipKeys = await keys,
             LocalApiResponses = (await answers).ToDictionary(),
         };
@@ -184,10 +171,7 @@ internal sealed partial class DiagnosisReader
     }
 
     // While a key is being enforced, servers with and without one work together.
-    private async Task<Dictionary<string, string>> DescribeGossipKeysAsync(
-        PetSetObservation observation,
-        CancellationToken cancellationToken
-    )
+    private async Task<Dictionary<string, string>> DescribeGossipKeysAsync(PetSetObservation observation)
     {
         if (
             workload.Protection is not null
@@ -202,8 +186,7 @@ internal sealed partial class DiagnosisReader
         // A request for keys that do not exist makes each server log errors, which the next diagnosis would quote.
         (string Pod, string[] Keys)[] servers = await ReadEachAsync<ObservedServer, (string, string[])>(
             observation.Servers,
-            async (server, timeoutToken) => [(server.Pod, await ReadKeysAsync(server, timeoutToken))],
-            cancellationToken
+            async (server, timeoutToken) => [(server.Pod, await ReadKeysAsync(server, timeoutToken))]
         );
         return servers.ToDictionary(static server => server.Pod, server => DescribeKeys(server.Keys));
 
@@ -292,18 +275,18 @@ internal sealed partial class DiagnosisReader
 
     private async Task<TResult[]> ReadEachAsync<T, TResult>(
         IEnumerable<T> items,
-        Func<T, CancellationToken, Task<IReadOnlyList<TResult>>> read,
-        CancellationToken cancellationToken
+        Func<T, CancellationToken, Task<IReadOnlyList<TResult>>> read
     )
     {
         IReadOnlyList<TResult>[] lists = await Task.WhenAll(
-            items.Select(item => ReadOrEmptyAsync(timeoutToken => read(item, timeoutToken), cancellationToken))
+            items.Select(item => ReadOrEmptyAsync(timeoutToken => read(item, timeoutToken)))
         );
         return [.. lists.SelectMany(static list => list)];
     }
 
-    private async Task<IReadOnlyList<T>> ReadOrEmptyAsync<T>(
-        Func<CancellationToken, Task<IReadOnlyList<T>>> read,
-        CancellationToken cancellationToken
-    ) => await cluster.ReadOptionalAsync(read, cancellationToken) ?? [];
+    private async Task<IReadOnlyList<T>> ReadOrEmptyAsync<T>(Func<CancellationToken, Task<IReadOnlyList<T>>> read) =>
+        await FindAsync(read) ?? [];
+
+    private async Task<T?> FindAsync<T>(Func<CancellationToken, Task<T>> read)
+        where T : class => (await store.TryAsync(read, EvidenceStore.ShortTimeout)).IfRead();
 }

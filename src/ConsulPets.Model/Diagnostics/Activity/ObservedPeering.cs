@@ -1,23 +1,5 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>The data of the checks 'Writes', 'Elections', and 'Peerings'.</summary>
-internal sealed record ObservedActivity
-{
-    /// <summary>The metrics of the next ten seconds. Only read if writes were slow or stalled.</summary>
-    public ServerResults<ObservedLoad> LaterLoads { get; init; } = new([]);
-
-    /// <summary>
-    /// The lines of the last hour that concern elections. Empty if the servers report that there were too few.
-    /// </summary>
-    public ServerResults<LogTail> ElectionLogs { get; init; } = new([]);
-
-    /// <summary>Only read if peering is on.</summary>
-    public Result<IReadOnlyList<ObservedPeering>> Peerings { get; init; } = new(ObservedFailure.NotApplicable);
-
-    /// <summary>The mesh gateways that the peerings use, if none of them is healthy.</summary>
-    public IReadOnlyList<string> DeadGateways { get; init; } = [];
-}
-
 /// <param name="Addresses">The addresses that the leader dials. Empty if the peer dials.</param>
 internal sealed record ObservedPeering(string Id, string Name, string State, IReadOnlyList<string> Addresses)
 {

@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using ConsulPets.Diagnostics;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>What a read costs. <see cref="EvidenceStore.CollectAsync"/> reads in this order.</summary>
+internal enum ReadCost
+{
+    /// <summary>All of these start at once, because the API server can be far away.</summary>
+    Small,
+
+    /// <summary>These run together. Each has deleted its Pods before an error ends the command.</summary>
+    Pods,
+
+    /// <summary>These grow with Consul's data, so they run one at a time.</summary>
+    Large,
+
+    /// <summary>These come last and one at a time, so that no other read counts them.</summary>
+    TestWrites,
+}
+
+/// <summary>
+/// Has one row for each key, starts each read once, and turns a failure into a result. It never reads again, so no
+/// planner may use it.
+/// </summary>
+/// <param name="defaultTimeout">For a read without its own. Null leaves the limit to each request.</param>
+internal sealed class EvidenceStore(
+    ClusterConnection cluster,
+    TimeSpan? defaultTimeout,
+    CancellationToken cancellationToken
+)
+{
+    /// <summary>The timeout for a read that is not worth waiting for.</summary>
+    public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly List<Row> rows = [];
+    private readonly ConcurrentDictionary<object, Lazy<Task>> reads = new();
+
+    public ClusterConnection Cluster => cluster;
+
+    public CancellationToken StopToken => cancellationToken;
+
+    /// <summary>Adds the row of a read whose failure becomes its result.</summary>
+    /// <param name="read">Returns null if there is nothing to read.</param>
+    /// <param name="applies">False to send no request.</param>
+    public void Add<T, TValue>(
+        EvidenceKey<T> key,
+        Func<CancellationToken, Task<TValue>> read,
+        bool applies = true,
+        TimeSpan? timeout = null
+    )
+        where T : class
+        where TValue : T? =>
+        AddComposite(key, _ => RunAsync<T>(async token => applies ? await read(token) : null, timeout));
+
+    /// <summary>
+    /// Adds the row of a reader that limits and tolerates its own requests. What it throws ends the command.
+    /// </summary>
+    public void AddComposite<T>(
+        EvidenceKey<T> key,
+        Func<CancellationToken, Task<Result<T>>> read,
+        ReadCost cost = ReadCost.Small
+    )
+        where T : class
+    {
+        reads[key] = new(() => read(cancellationToken));
+        rows.Add(new Row(key, cost, async evidence => evidence.WithResult(key, await ReadAsync(key))));
+    }
+
+    /// <summary>Adds the row of such a reader that returns its value, or null if there is nothing to read.</summary>
+    public void AddComposite<T, TValue>(
+        EvidenceKey<T> key,
+        Func<CancellationToken, Task<TValue>> read,
+        ReadCost cost = ReadCost.Small
+    )
+        where T : class
+        where TValue : T? => AddComposite<T>(key, async token => TolerantRead.ToResult<T>(await read(token)), cost);
+
+    /// <summary>Returns the result for a key. The first call starts the read.</summary>
+    public Task<Result<T>> ReadAsync<T>(EvidenceKey<T> key)
+        where T : class => (Task<Result<T>>)reads[key].Value;
+
+    /// <summary>Returns the value for a key, or null if there is none.</summary>
+    public async Task<T?> FindAsync<T>(EvidenceKey<T> key)
+        where T : class => (await ReadAsync(key)).IfRead();
+
+    /// <summary>Returns the value of a composite reader that always has one.</summary>
+    public async Task<T> GetAsync<T>(EvidenceKey<T> key)
+        where T : class => await FindAsync(key) ?? throw new InvalidOperationException($"Cannot read {key.Name}.");
+
+    public bool HasStarted<T>(EvidenceKey<T> key)
+        where T : class => reads[key].IsValueCreated;
+
+    /// <summary>Reads all rows in the order of their cost, and returns their results.</summary>
+    public async Task<CollectedEvidence> CollectAsync()
+    {
+        CollectedEvidence evidence = CollectedEvidence.Empty;
+        foreach (IGrouping<ReadCost, Row> group in rows.OrderBy(static row => row.Cost).GroupBy(static row => row.Cost))
+        {
+            if (group.Key is ReadCost.Small or ReadCost.Pods)
+            {
+                await Task.WhenAll(group.Select(row => reads[row.Key].Value));
+            }
+
+            foreach (Row row in group)
+            {
+                evidence = await row.AddResultAsync(evidence);
+            }
+        }
+
+        return evidence;
+    }
+
+    /// <summary>Returns the result of a read without a key, such as one for a single Pod.</summary>
+    public Task<Result<T>> TryAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan? timeout = null)
+        where T : class => RunAsync<T>(async token => await read(token), timeout);
+
+    private Task<Result<T>> RunAsync<T>(Func<CancellationToken, Task<T?>> read, TimeSpan? timeout)
+        where T : class =>
+        (timeout ?? defaultTimeout) is { } limit
+            ? cluster.ReadEvidenceAsync(read, cancellationToken, limit)
+            : TolerantRead.RunAsync(() => read(cancellationToken));
+
+    private sealed record Row(
+        object Key,
+        ReadCost Cost,
+        Func<CollectedEvidence, Task<CollectedEvidence>> AddResultAsync
+    );
+}

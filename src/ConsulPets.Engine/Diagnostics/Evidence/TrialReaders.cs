@@ -1,0 +1,59 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Mesh;
+using ConsulPets.Mesh;
+using ConsulPets.Operations;
+using static ConsulPets.Diagnostics.SetEvidence;
+
+namespace ConsulPets.Engine.Diagnostics;
+
+/// <summary>The table of what the checks of a set read after its cause, because it costs time or needs Pods.</summary>
+internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
+{
+    private readonly ClusterConnection cluster = store.Cluster;
+
+    public void AddEntries() =>
+        store.AddComposite(Entries, token => DataSurveyor.SurveyEntriesAsync(cluster, set, token), ReadCost.Large);
+
+    public void AddColdStart(bool isDeep) =>
+        store.AddComposite(ColdStart, token => ProbeColdStartAsync(isDeep, token), ReadCost.Pods);
+
+    public void AddDeep()
+    {
+        AddColdStart(isDeep: true);
+        store.AddComposite(Applications, new ApplicationProbe(cluster, set).RunAsync, ReadCost.Pods);
+        store.AddComposite(Data, token => new DataSurveyor(cluster, set).SurveyAsync(token), ReadCost.Large);
+        store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
+        store.AddComposite(SetEvidence.Mesh, FindMeshFaultsAsync, ReadCost.Large);
+        store.AddComposite(LastWritten, ReadLastWriteAsync, ReadCost.Large);
+        store.AddComposite(WriteProbes, token => new WriteProbe(cluster, set).RunAsync(token), ReadCost.TestWrites);
+        store.AddComposite(Signing, ProbeSigningAsync, ReadCost.TestWrites);
+    }
+
+    private Task<MeshFaults> FindMeshFaultsAsync(CancellationToken cancellationToken) =>
+        new MeshChecker(cluster).FindFaultsAsync(set, cancellationToken);
+
+    private async Task<string?> ReadLastWriteAsync(CancellationToken cancellationToken) =>
+        await new LastWriteReader(cluster, set).ReadAsync((await store.GetAsync(Loads)).Items, cancellationToken);
+
+    private async Task<SigningTrial?> ProbeSigningAsync(CancellationToken cancellationToken) =>
+        await new SigningProbe(cluster, set).RunAsync(await store.ReadAsync(MeshCA), cancellationToken);
+
+    /// <param name="isDeep">Whether a failed request becomes a result. Only with -Deep does that fail a gate.</param>
+    private async Task<ObservedStart> ProbeColdStartAsync(bool isDeep, CancellationToken cancellationToken)
+    {
+        ReadAhead.DiscardPrefetchedResponses();
+        TemplateSources template = await SetReaders.ReadSourcesAsync(store, cancellationToken);
+        ObservedStart start = StartReader.Read(set, template);
+        var probe = new ColdStartProbe(cluster, set, template.Workload);
+        try
+        {
+            return start with { Trial = await probe.RunAsync(start, cancellationToken) };
+        }
+        catch (ConsulPetsException exception) when (isDeep && exception.ErrorId == ErrorId.KubernetesRequestFailed)
+        {
+            // A webhook that is down blocks these Pods too, and the check 'Components' can explain why.
+            var failedCheck = new ImageCheck(null, exception.Message, IsConclusive: false);
+            return start with { Trial = new StartDryRun { Consul = failedCheck } };
+        }
+    }
+}

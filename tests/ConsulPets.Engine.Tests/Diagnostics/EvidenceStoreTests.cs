@@ -1,0 +1,85 @@
+using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Diagnostics;
+
+namespace ConsulPets.Engine.Tests.Diagnostics;
+
+public class EvidenceStoreTests : FakeClusterTest
+{
+    private static readonly EvidenceKey<string> First = new("the first value");
+    private static readonly EvidenceKey<string> Second = new("the second value");
+
+    private EvidenceStore Store => field ??= new(Lab.Cluster, defaultTimeout: null, Token);
+
+    [Fact]
+    public async Task Read_starts_once_and_only_when_it_is_needed()
+    {
+        int count = 0;
+        Store.Add(First, _ => Task.FromResult($"read {++count}"));
+        Store.Add(Second, async _ => await Store.GetAsync(First));
+        Assert.False(Store.HasStarted(First));
+
+        await Store.ReadAsync(Second);
+        CollectedEvidence evidence = await Store.CollectAsync();
+
+        Assert.Equal(("read 1", "read 1"), (evidence.Find(First), evidence.Find(Second)));
+    }
+
+    [Fact]
+    public async Task Failed_read_keeps_its_reason_and_spares_the_others()
+    {
+        Store.Add(First, static _ => FailAsync());
+        Store.Add(Second, static _ => Task.FromResult("read"));
+
+        CollectedEvidence evidence = await Store.CollectAsync();
+
+        Assert.Equal("It is broken.", evidence.GetResult(First).Failure?.Message);
+        Assert.Equal("read", evidence.Find(Second));
+    }
+
+    [Fact]
+    public async Task Read_that_does_not_apply_does_not_start()
+    {
+        Store.Add(First, static _ => FailAsync(), applies: false);
+        Assert.False((await Store.ReadAsync(First)).IsApplicable);
+    }
+
+    [Fact]
+    public async Task Small_reads_run_together()
+    {
+        var started = new TaskCompletionSource<string>();
+        Store.Add(First, token => started.Task.WaitAsync(TimeSpan.FromSeconds(30), token));
+        Store.Add(Second, _ => Task.FromResult($"{started.TrySetResult("together")}"));
+
+        Assert.Equal("together", (await Store.CollectAsync()).Find(First));
+    }
+
+    [Fact]
+    public async Task Large_reads_run_one_at_a_time_and_test_writes_come_last()
+    {
+        List<string> steps = [];
+        Add("write", ReadCost.TestWrites);
+        Add("first large", ReadCost.Large);
+        Add("second large", ReadCost.Large);
+        Add("pod", ReadCost.Pods);
+        Add("small", ReadCost.Small);
+
+        await Store.CollectAsync();
+
+        string[] order = ["small", "pod", "first large", "second large", "write"];
+        Assert.Equal(order.SelectMany(static name => (string[])[$"start {name}", $"end {name}"]), steps);
+
+        void Add(string name, ReadCost cost) =>
+            Store.AddComposite(new EvidenceKey<string>(name), token => ReadAsync(name, token), cost);
+
+        async Task<string> ReadAsync(string name, CancellationToken token)
+        {
+            steps.Add($"start {name}");
+            await Task.Delay(10, token);
+            steps.Add($"end {name}");
+            return name;
+        }
+    }
+
+    private static Task<string> FailAsync() =>
+        throw new ConsulPetsException(ErrorId.KubernetesRequestFailed, "It is broken.", "Retry.", "consul");
+}
