@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
@@ -39,14 +38,13 @@ internal sealed class CreationFailureReader(ServiceReads reads)
 
     private async Task<Result<CreationFailure[]>> ReadAsync(string? namespaceName, string name)
     {
-        Result<IReadOnlyList<JsonElement>> list = await reads.ListAsync(
+        var list = await reads.Store.ListAsync(
             KubernetesResource.Deployments,
             namespaceName,
-            null,
-            $"metadata.name={name}"
+            fields: $"metadata.name={name}"
         );
-        return list.TryGet(out IReadOnlyList<JsonElement>? deployments, out ObservedFailure? failure)
-            ? new(deployments.Select(ComponentReader.FindCreationFailure).OfType<CreationFailure>().ToArray())
-            : new(failure);
+        return list.Select(static items =>
+            items.Select(ComponentReader.FindCreationFailure).OfType<CreationFailure>().ToArray()
+        );
     }
 }

@@ -11,15 +11,9 @@ internal sealed class InjectorReader(ServiceReads reads)
 {
     public async Task<Result<MeshPod[]>> ReadPodsAsync()
     {
-        Result<IReadOnlyList<JsonElement>> list = await reads.ListAsync(
-            KubernetesResource.Pods,
-            reads.Set.Workload.Namespace,
-            "component=connect-injector",
-            null
-        );
-        return list.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure)
-            ? new(pods.Select(new MeshPodReader().Read).OfType<MeshPod>().ToArray())
-            : new(failure);
+        string namespaceName = reads.Set.Workload.Namespace;
+        var list = await reads.Store.ListAsync(KubernetesResource.Pods, namespaceName, "component=connect-injector");
+        return list.Select(static pods => pods.Select(new MeshPodReader().Read).OfType<MeshPod>().ToArray());
     }
 
     public async Task<InjectionFacts> ReadInjectionAsync(ServiceState service)
@@ -47,12 +41,12 @@ internal sealed class InjectorReader(ServiceReads reads)
     public async Task<Dictionary<ResourceKind, Result<MeshResource[]>>> ReadResourcesAsync(
         string service,
         ServicePods pods,
-        Result<MeshPod[]> injectors,
         bool withIntentions
     )
     {
         // An injector without Pods applies no resource, which only matters to a service that it has injected.
-        bool usesInjector = injectors.IfRead() is not [] || pods.Found.Any(static pod => pod.IsInjected);
+        MeshPod[]? injectors = await reads.Store.FindAsync(ServiceEvidence.Injectors);
+        bool usesInjector = injectors is not [] || pods.Found.Any(static pod => pod.IsInjected);
         if (!usesInjector || !ServiceDiscoveryCheck.IsDnsLabel(service))
         {
             return [];
@@ -75,7 +69,7 @@ internal sealed class InjectorReader(ServiceReads reads)
     {
         var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
         string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={service}";
-        Result<IReadOnlyList<JsonElement>> list = await reads.ListAsync(resource, null, null, fieldSelector);
+        Result<IReadOnlyList<JsonElement>> list = await reads.Store.ListAsync(resource, null, null, fieldSelector);
         if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
         {
             bool isKindUnknown = failure.ErrorId == ErrorId.KubernetesNotFound;

@@ -19,7 +19,7 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
         bool hasLogins = AuthMethods.GetUsedNames(mesh).Length > 0;
         Result<LoginMethods> methods =
             hasLogins || service.UnregisteredPods.Any()
-                ? await reads.ReadAsync(ReadMethodsAsync)
+                ? await reads.Store.TryAsync(ReadMethodsAsync)
                 : ServiceLogins.None.Methods;
 
         // Older versions ignore the name, and would return all tokens.
@@ -31,7 +31,7 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
         List<string?> accessors = [logs.FindDenial(service).Denial?.Accessor];
         if (podsWithoutToken.Length > 0)
         {
-            tokens = await reads.ReadAsync(ReadPodTokensAsync);
+            tokens = await reads.Store.TryAsync(ReadPodTokensAsync);
             IEnumerable<LoginToken> podTokens = (tokens.IfRead() ?? []).Where(token =>
                 podsWithoutToken.Any(pod => pod.CanHold(token))
             );
@@ -47,7 +47,7 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
         [.. mesh.Pods.Where(pod => mesh.LogsInHere(pod) && pod.Started is not null && !tokens.Any(pod.CanHold))];
 
     private Task<Result<TokenGrants>> ReadGrantsAsync(string accessorId) =>
-        reads.ReadAsync(async cancellationToken =>
+        reads.Store.TryAsync(async cancellationToken =>
         {
             JsonElement token = await reads.Agent.FindTokenAsync(accessorId, cancellationToken);
             if (token.ValueKind == JsonValueKind.Undefined)

@@ -12,7 +12,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceCatalog catalog, bo
         Result<ServiceRoute[]> routes = await ReadRoutesAsync(sourceProxies ?? []);
         bool needsDefaults = catalog.Instances.Count == 0 || (sourceProxies is [] && isInMesh);
         Result<ServiceDefaults> defaults = needsDefaults
-            ? await reads.ReadAsync(token => ReadDefaultsAsync(withProxyDefaults: sourceProxies is [], token))
+            ? await reads.Store.TryAsync(token => ReadDefaultsAsync(withProxyDefaults: sourceProxies is [], token))
             : new(new ServiceDefaults());
         return new ServiceRouting(routes, defaults);
     }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Mesh;
 using ConsulPets.Services;
 using ConsulPets.Stale;
 
@@ -68,11 +67,10 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     )
     {
         PetSetObservation set = reads.Set;
-        Result<IReadOnlyList<JsonElement>> podList = await reads.ListAsync(
+        var podList = await reads.Store.ListAsync(
             KubernetesResource.Pods,
             podId.Namespace,
-            null,
-            $"metadata.name={podId.Name}"
+            fields: $"metadata.name={podId.Name}"
         );
         if (!podList.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure))
         {
@@ -85,12 +83,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return Report(CheckVerdict.Failed($"The Pod {podId.FullName} does not exist.", listPods));
         }
 
-        Result<IReadOnlyList<JsonElement>> services = await reads.ListAsync(
-            KubernetesResource.Services,
-            podId.Namespace,
-            null,
-            null
-        );
+        var services = await reads.Store.ListAsync(KubernetesResource.Services, podId.Namespace);
         ServicePod pod = new ServicePodReader(set).Read(json, services.IfRead());
         pod = pod with
         {
@@ -137,9 +130,10 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        Task<Result<MeshPod[]>> injectorsRead = new InjectorReader(reads).ReadPodsAsync();
+        var readers = new ServiceReaders(reads);
+        Task injectorsRead = readers.ReadInjectorsAsync();
         Result<ServiceCatalog> result = await new ServiceCatalogReader(reads, pods?.Requested).ReadAsync(name);
-        Result<MeshPod[]> injectors = await injectorsRead;
+        await injectorsRead;
         if (!result.TryGet(out ServiceCatalog? catalog, out ObservedFailure? failure))
         {
             return
@@ -155,22 +149,13 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         }
 
         pods ??= await new ServicePodFinder(reads, catalog).FindAsync();
-        ServiceResults results = await ReadAsync(reads, catalog, pods, injectors, source);
-        if (Traffic is not null)
-        {
-            TrafficResults traffic = await new TrafficProbe(cluster, reads.Set).RunAsync(
-                Traffic,
-                results,
-                cancellationToken
-            );
-            results = results with { Traffic = traffic };
-        }
+        ServiceResults results = await readers.ReadAsync(catalog, pods, source, Traffic);
 
         // A rollout can replace a Pod while the probe starts.
         if (
             !IsRetry
             && ServiceTrafficCheck.HasFault(results)
-            && await HaveInstancesChangedAsync(reads, results.Service)
+            && await HasChangedAsync(results.Service, cancellationToken)
         )
         {
             var checker = new ServiceChecker(cluster) { Traffic = Traffic, IsRetry = true };
@@ -180,8 +165,10 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         return ServiceChecks.Run(results);
     }
 
-    private static async Task<bool> HaveInstancesChangedAsync(ServiceReads reads, ServiceState service)
+    // A store never reads again, so this needs a new one.
+    private async Task<bool> HasChangedAsync(ServiceState service, CancellationToken cancellationToken)
     {
+        using var reads = new ServiceReads(cluster, service.Set, cancellationToken, asksLeader: true);
         Result<InstanceList> result = await reads.ReadInstancesAsync(service.Name);
         if (result.IfRead() is not { } instances)
         {
@@ -193,50 +180,6 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             ? await new ServicePodFinder(reads, catalog).FindAsync()
             : service.Pods;
         return !service.HasSameInstances(service with { Catalog = catalog, Pods = pods });
-    }
-
-    private static async Task<ServiceResults> ReadAsync(
-        ServiceReads reads,
-        ServiceCatalog catalog,
-        ServicePods pods,
-        Result<MeshPod[]> injectors,
-        ServiceSource? sourceId
-    )
-    {
-        var resources = new InjectorReader(reads).ReadResourcesAsync(
-            catalog.Name,
-            pods,
-            injectors,
-            withIntentions: sourceId is not null
-        );
-        var sourceReader = new SourceReader(reads, catalog.Name);
-        ObservedSource? source = sourceId is null ? null : await sourceReader.ReadAsync(sourceId);
-        ServiceRouting routing = await new RouteReader(reads, catalog, catalog.IsInMesh(pods)).ReadAsync(source);
-        SourceAccess? access = source is null ? null : await sourceReader.ReadAccessAsync(source, routing);
-        var service = new ServiceState(reads.Set, catalog, pods, routing);
-
-        Task<Result<CreationFailure[]>[]> creationFailures = new CreationFailureReader(reads).ReadAsync(service);
-        var updateStrategies = new UpdateStrategyReader(reads).ReadAsync(pods.Found);
-        Task<Result<ObservedComponents>> components = service.LacksRegistration
-            ? reads.Components
-            : Task.FromResult(new Result<ObservedComponents>(ObservedFailure.NotApplicable));
-        Task<InjectionFacts> injection = new InjectorReader(reads).ReadInjectionAsync(service);
-        Result<AccessSettings> settings = await reads.Settings;
-        bool areAclsOff = settings.IfRead() is { HasAcls: false };
-        ServiceLogs logs = await new ServiceLogReader(reads).ReadAsync(service, areAclsOff);
-        string[] names = service.IsMissing && catalog.Instances.Count == 0 ? await reads.ListServiceNamesAsync() : [];
-        MeshNames meshNames = await new MeshNameReader(reads).ReadAsync(service, source);
-
-        // The logins come last, because the list of all tokens ends ReadAhead.
-        ServiceLogins logins = areAclsOff ? ServiceLogins.None : await new LoginReader(reads, service).ReadAsync(logs);
-        return new ServiceResults(service, settings, injectors, await resources, logs, logins, access, names)
-        {
-            CreationFailures = await creationFailures,
-            UpdateStrategies = await updateStrategies,
-            Components = await components,
-            MeshNames = meshNames,
-            Injection = await injection,
-        };
     }
 
     private async Task<ConsulPetSetCheck> DiagnoseServersAsync(

@@ -28,7 +28,7 @@ internal sealed class ServiceLogReader(ServiceReads reads)
         Task<PodExplanation?> explanation = ExplainUnreadyPodAsync(service);
         Result<List<Line>>[] logs = await Task.WhenAll(
             pods.Select(pod =>
-                reads.ReadAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
+                reads.Store.TryAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
             )
         );
         var podDenials = new List<Denial>();
@@ -70,7 +70,7 @@ internal sealed class ServiceLogReader(ServiceReads reads)
         [.. lines.Select(static line => Denial.Parse(line.Text, line.Time)).OfType<Denial>()];
 
     private Task<Result<Denial[]>> ReadDenialsAsync(ObservedPod server) =>
-        reads.ReadAsync(async token =>
+        reads.Store.TryAsync(async token =>
             ParseDenials(await ReadLinesAsync(reads.Set.Workload.Namespace, server.Name, server.Container, token))
         );
 

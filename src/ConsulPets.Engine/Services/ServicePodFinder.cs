@@ -93,7 +93,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
         }
 
         // The role for the mesh cannot read nodes, but a Pod also shows that its node is in this cluster.
-        Result<IReadOnlyList<JsonElement>> nodes = await reads.ListAsync(
+        Result<IReadOnlyList<JsonElement>> nodes = await reads.Store.ListAsync(
             KubernetesResource.Nodes,
             null,
             null,
@@ -112,7 +112,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
         string? fields
     )
     {
-        Result<IReadOnlyList<JsonElement>> list = await reads.ListAsync(kind, namespaceName, labels, fields);
+        Result<IReadOnlyList<JsonElement>> list = await reads.Store.ListAsync(kind, namespaceName, labels, fields);
         if (!list.TryGet(out IReadOnlyList<JsonElement>? items, out ObservedFailure? failure))
         {
             failures.Enqueue(failure);

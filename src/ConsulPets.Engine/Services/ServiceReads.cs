@@ -5,7 +5,7 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Sends the requests of the readers, and returns a result for each one. It knows no service.</summary>
+/// <summary>The requests to Consul that the readers of services share, and their store. It knows no service.</summary>
 internal sealed class ServiceReads : IDisposable
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
@@ -14,7 +14,6 @@ internal sealed class ServiceReads : IDisposable
     private readonly ObservedPod server;
     private readonly Lazy<Task<bool>> canReadDirectly;
     private readonly Lazy<Task<bool>> reportsAclFiltering;
-    private readonly Lazy<Task<Result<ObservedComponents>>> components;
 
     /// <param name="asksLeader">Whether the results must be current. A follower can lack the last writes.</param>
     public ServiceReads(
@@ -24,29 +23,29 @@ internal sealed class ServiceReads : IDisposable
         bool asksLeader = false
     )
     {
-        Cluster = cluster;
+        Store = new EvidenceStore(cluster, ReadTimeout, cancellationToken);
         Set = set;
-        StopToken = cancellationToken;
         server = asksLeader ? ReadOrder.PreferLeader(set) : ReadOrder.PreferFollower(set);
         Agent = cluster.Agent(set.Workload, server);
-        Settings = ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings);
-        components = new(() => new ComponentReader(cluster, set).ReadAsync(StopToken));
+        Store.AddComposite(ServiceEvidence.Settings, _ =>
+            ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings)
+        );
+        Settings = Store.ReadAsync(ServiceEvidence.Settings);
         reportsAclFiltering = new(CanDetectFilteringAsync);
         canReadDirectly = new(() =>
             new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, StopToken)
         );
     }
 
-    public ClusterConnection Cluster { get; }
+    public EvidenceStore Store { get; }
+
+    public ClusterConnection Cluster => Store.Cluster;
 
     public PetSetObservation Set { get; }
 
     public ConsulClient Agent { get; }
 
-    public CancellationToken StopToken { get; }
-
-    /// <summary>The rest of Consul. The first use starts the read.</summary>
-    public Task<Result<ObservedComponents>> Components => components.Value;
+    public CancellationToken StopToken => Store.StopToken;
 
     public Task<Result<AccessSettings>> Settings { get; }
 
@@ -57,20 +56,9 @@ internal sealed class ServiceReads : IDisposable
         return oldestVersion is not null && oldestVersion >= new Version(major, minor);
     }
 
-    public Task<Result<T>> ReadAsync<T>(Func<CancellationToken, Task<T>> read)
-        where T : class =>
-        Cluster.ReadEvidenceAsync<T>(async timeoutToken => await read(timeoutToken), StopToken, ReadTimeout);
-
     public Task<Result<T>> ReadConsulAsync<T>(string path, string permission, Func<JsonElement, T> parse)
         where T : class =>
-        ReadAsync(async timeoutToken => parse(await Agent.LookUpAsync(path, permission, timeoutToken)));
-
-    public Task<Result<IReadOnlyList<JsonElement>>> ListAsync(
-        KubernetesResource kind,
-        string? namespaceName,
-        string? labels,
-        string? fields
-    ) => ReadAsync(timeoutToken => Cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
+        Store.TryAsync(async timeoutToken => parse(await Agent.LookUpAsync(path, permission, timeoutToken)));
 
     /// <summary>Reads a list that grows with the instances of a service.</summary>
     /// <param name="pod">The server to ask, if only that one has the list.</param>
@@ -79,7 +67,7 @@ internal sealed class ServiceReads : IDisposable
         ObservedPod? pod = null
     )
         where T : class =>
-        ReadAsync(timeoutToken =>
+        Store.TryAsync(timeoutToken =>
             SendLargeAsync(
                 pod ?? server,
                 agent => read(agent, timeoutToken),
@@ -102,7 +90,7 @@ internal sealed class ServiceReads : IDisposable
         string options = ""
     )
     {
-        Result<InstanceList> result = await ReadAsync(timeoutToken =>
+        Result<InstanceList> result = await Store.TryAsync(timeoutToken =>
             RequestInstancesAsync(service, meshOnly, options, waitsForMemory: false, timeoutToken)
         );
         if (!result.TryGet(out InstanceList? list, out ObservedFailure? failure))
@@ -127,7 +115,7 @@ internal sealed class ServiceReads : IDisposable
     /// <summary>Returns the names in the catalog, or none if they cannot be read.</summary>
     public async Task<string[]> ListServiceNamesAsync(string query = "")
     {
-        Result<string[]> names = await ReadAsync(timeoutToken =>
+        Result<string[]> names = await Store.TryAsync(timeoutToken =>
             SendLargeAsync(
                 server,
                 agent => ReadNamesAsync(agent, timeoutToken),

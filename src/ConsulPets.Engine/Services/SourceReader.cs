@@ -37,7 +37,7 @@ internal sealed class SourceReader(ServiceReads reads, string destination)
             names.Add(destination);
         }
 
-        Result<Dictionary<string, Intention[]>> intentions = await reads.ReadAsync(cancellationToken =>
+        Result<Dictionary<string, Intention[]>> intentions = await reads.Store.TryAsync(cancellationToken =>
             ReadIntentionsAsync(names, cancellationToken)
         );
 

@@ -18,18 +18,18 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
 
     public async Task<TrafficResults> RunAsync(
         TrafficRequest request,
-        ServiceResults serviceResults,
+        ServiceState service,
+        AccessSettings? settings,
         CancellationToken cancellationToken
     )
     {
         ReadAhead.DiscardPrefetchedResponses();
-        ServiceState service = serviceResults.Service;
         ServicePod? pod = service.Pods.Requested;
         var plan = TrafficPlan.Create(
             service.Name,
             service.LiveInstances,
             service.Pods.Found,
-            serviceResults.Settings.IfRead()?.DnsDomain,
+            settings?.DnsDomain,
             service.Catalog.DnsName
         );
         Result<ObservedTraffic> traffic = await TolerantRead.RunAsync<ObservedTraffic>(async () =>

@@ -12,15 +12,12 @@ internal sealed class UpdateStrategyReader(ServiceReads reads)
         var strategies = new Dictionary<WorkloadId, Result<RolloutStrategy>>();
         foreach (WorkloadId owner in StandbyRules.FindWorkloadsToRead(pods))
         {
-            Result<IReadOnlyList<JsonElement>> list = await reads.ListAsync(
+            Result<IReadOnlyList<JsonElement>> list = await reads.Store.ListAsync(
                 owner.Kind == "DaemonSet" ? KubernetesResource.DaemonSets : KubernetesResource.StatefulSets,
                 owner.Namespace,
-                null,
-                $"metadata.name={owner.Name}"
+                fields: $"metadata.name={owner.Name}"
             );
-            strategies[owner] = list.TryGet(out IReadOnlyList<JsonElement>? workloads, out ObservedFailure? failure)
-                ? new(Parse(workloads.SingleOrDefault()))
-                : new(failure);
+            strategies[owner] = list.Select(static workloads => Parse(workloads.SingleOrDefault()));
         }
 
         return strategies;

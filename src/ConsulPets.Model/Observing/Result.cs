@@ -30,6 +30,10 @@ internal sealed record Result<T>
     /// <summary>Returns null if there is no value. A check can use it to explain a fault, but never to pass.</summary>
     public T? IfRead() => content;
 
+    /// <summary>Returns the converted value, or the same reason why there is none.</summary>
+    public Result<TResult> Select<TResult>(Func<T, TResult> convert)
+        where TResult : class => content is null ? new(reason!) : new(convert(content));
+
     /// <summary>Returns whether there is a value that meets a condition. False does not prove the opposite.</summary>
     public bool Shows(Func<T, bool> condition) => content is not null && condition(content);
 }

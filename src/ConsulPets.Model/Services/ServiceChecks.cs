@@ -31,7 +31,7 @@ internal static class ServiceChecks
         Add(ServiceCheckName.Registration, ServiceRegistrationCheck.Run);
         Add(ServiceCheckName.Health, ServiceHealthCheck.Run);
         Add(ServiceCheckName.Discovery, static view => view.DnsName?.CheckTag(view) ?? ServiceDiscoveryCheck.Run(view));
-        if (results.Access is not null)
+        if (results.Evidence.Find(ServiceEvidence.Access) is not null)
         {
             Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));
             Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));

@@ -9,18 +9,9 @@ namespace ConsulPets.Services;
 /// what it needs by calling a method with "Require" in its name. If that value could not be read, the check gets null
 /// or the part that was read, and can no longer pass.
 /// </summary>
-internal sealed class ServiceView
+internal sealed class ServiceView(ServiceState service, CheckEvidence evidence)
 {
-    private readonly CheckEvidence evidence;
-    private readonly ServiceResults results;
-    private readonly ServiceState service;
-
-    private ServiceView(ServiceResults results)
-    {
-        this.results = results;
-        service = results.Service;
-        evidence = new(service.Set, CollectedEvidence.Empty);
-    }
+    public CheckEvidence Evidence => evidence;
 
     public PetSetObservation Set => service.Set;
 
@@ -36,18 +27,18 @@ internal sealed class ServiceView
     public ServicePod? RequestedPod => service.Pods.Requested;
 
     /// <summary>Null without -From.</summary>
-    public SourceView? Source => results.Access is null ? null : new SourceView(results.Access, evidence);
+    public SourceView? Source => evidence.Find(ServiceEvidence.Access) is { } access ? new(access, evidence) : null;
 
     /// <summary>The reader role cannot list Deployments, which does not keep a check from passing.</summary>
     public bool AreDeploymentsDenied =>
-        results.CreationFailures.Any(static result => result.Failure is { IsDenied: true });
+        evidence.Get(ServiceEvidence.CreationFailures).Any(static result => result.Failure is { IsDenied: true });
 
     public bool IsInMesh => service.Catalog.IsInMesh(service.Pods);
 
     public ServicePod? PodWithBrokenAgent => service.PodWithBrokenAgent;
 
     /// <summary>It only explains a fault.</summary>
-    public ServiceRegistrar Registrar => new(service, results.Components.IfRead() ?? new([]), IsSynced);
+    public ServiceRegistrar Registrar => new(service, evidence.Find(SetEvidence.Components) ?? new([]), IsSynced);
 
     public bool HasInjectedPod => service.Pods.Found.Any(static pod => pod.IsInjected);
 
@@ -74,30 +65,34 @@ internal sealed class ServiceView
     public bool IsSynced =>
         (SyncedName is not null && !IsInMesh) || Instances.Any(static instance => instance.SyncOrigin is not null);
 
-    public MeshNames MeshNames => results.MeshNames;
+    public MeshNames MeshNames => evidence.Find(ServiceEvidence.Names) ?? new(null, null);
 
     /// <summary>Whether the tokens of the sidecars must be for this service, and not for another name.</summary>
     public bool NeedsServiceIdentity => !IsSynced && MeshNames.Destination is null;
 
-    public IReadOnlyList<string> CatalogNames => results.CatalogNames;
+    public IReadOnlyList<string> CatalogNames => evidence.Find(ServiceEvidence.CatalogNames) ?? [];
 
     /// <summary>False if the settings were not read, so that the check tests everything.</summary>
-    public bool AreAclsOff => results.Settings.IfRead() is { HasAcls: false };
+    public bool AreAclsOff => evidence.Find(ServiceEvidence.Settings) is { HasAcls: false };
 
     /// <summary>
     /// What applies if no intention matches. Null if it was not read, which only matters in that case.
     /// </summary>
-    public bool? AllowsByDefault => results.Settings.IfRead()?.AllowsConnections;
+    public bool? AllowsByDefault => evidence.Find(ServiceEvidence.Settings)?.AllowsConnections;
 
     /// <summary>These only explain a result, because Consul applies its own intentions.</summary>
     public IReadOnlyList<MeshResource> IntentionResources =>
-        results.Resources.GetValueOrDefault(ResourceKind.Intentions)?.IfRead() ?? [];
+        evidence.Get(ServiceEvidence.Resources).GetValueOrDefault(ResourceKind.Intentions)?.IfRead() ?? [];
+
+    private ServiceLogs Logs => evidence.Get(ServiceEvidence.Logs);
+
+    private ServiceLogins Logins => evidence.Get(ServiceEvidence.Logins);
 
     /// <summary>Runs one check, and returns the verdict that its evidence supports.</summary>
     public static CheckVerdict Evaluate(ServiceResults results, Func<ServiceView, CheckVerdict> runCheck)
     {
-        var view = new ServiceView(results);
-        return view.evidence.Run(() => runCheck(view));
+        var evidence = new CheckEvidence(results.Service.Set, results.Evidence);
+        return evidence.Run(() => runCheck(new ServiceView(results.Service, evidence)));
     }
 
     public IReadOnlyList<CatalogInstance>? RequireProxies() => evidence.Require(service.Catalog.Proxies);
@@ -120,23 +115,23 @@ internal sealed class ServiceView
         return service.UnregisteredPods;
     }
 
-    public IReadOnlyList<MeshPod>? RequireInjectors() => evidence.RequireOrSkip(results.Injectors);
+    public IReadOnlyList<MeshPod>? RequireInjectors() => evidence.RequireOrSkip(ServiceEvidence.Injectors);
 
-    public AccessSettings? RequireSettings() => evidence.RequireOrSkip(results.Settings);
+    public AccessSettings? RequireSettings() => evidence.RequireOrSkip(ServiceEvidence.Settings);
 
-    public LoginMethods? RequireLoginMethods() => evidence.Require(results.Logins.Methods);
+    public LoginMethods? RequireLoginMethods() => evidence.Require(Logins.Methods);
 
-    public IReadOnlyList<LoginToken>? RequireTokens() => evidence.Require(results.Logins.Tokens);
+    public IReadOnlyList<LoginToken>? RequireTokens() => evidence.Require(Logins.Tokens);
 
     public IEnumerable<Denial> RequireDenials() => RequireLogs().Denials;
 
     public bool RequireIsPermissive() => evidence.Require(service.Routing.Defaults) is { IsPermissive: true };
 
     public ObservedTraffic? RequireTraffic() =>
-        results.Traffic is { } traffic ? evidence.RequireProbe(traffic.Service) : null;
+        evidence.Find(ServiceEvidence.Traffic) is { } traffic ? evidence.RequireProbe(traffic.Service) : null;
 
     public ConsulAddressTraffic? RequireConsulTraffic() =>
-        results.Traffic?.Consul is { } consul ? evidence.RequireProbe(consul) : null;
+        evidence.Find(ServiceEvidence.Traffic)?.Consul is { } consul ? evidence.RequireProbe(consul) : null;
 
     public IReadOnlyList<ServiceRoute> RequireRoutes()
     {
@@ -154,10 +149,11 @@ internal sealed class ServiceView
 
     public IReadOnlyList<MeshResource> RequireRoutingResources() =>
         [
-            .. results
-                .Resources.Where(static pair => pair.Key != ResourceKind.Intentions)
-                .SelectMany(pair => evidence.RequireOrSkip(pair.Value) ?? [])
-                .Where(resource => resource.Entry == Name),
+            .. from pair in evidence.Get(ServiceEvidence.Resources)
+            where pair.Key != ResourceKind.Intentions
+            from resource in evidence.RequireOrSkip(pair.Value) ?? []
+            where resource.Entry == Name
+            select resource,
         ];
 
     /// <summary>Returns whether all config entries were read that can send requests elsewhere.</summary>
@@ -167,9 +163,7 @@ internal sealed class ServiceView
     public (Denial? Denial, bool IsCause) RequireRelevantDenial() => RequireLogs().FindDenial(service);
 
     public TokenGrants? RequireGrants(string accessorId) =>
-        results.Logins.Grants.TryGetValue(accessorId, out Result<TokenGrants>? grants)
-            ? evidence.RequireOrSkip(grants)
-            : null;
+        Logins.Grants.TryGetValue(accessorId, out Result<TokenGrants>? grants) ? evidence.RequireOrSkip(grants) : null;
 
     public string? RequirePeeringState(RouteTarget target) =>
         target.PeeringState is null ? null : evidence.Require(target.PeeringState);
@@ -182,7 +176,7 @@ internal sealed class ServiceView
             return verdict with { Detail = $"{verdict.Detail} {ComponentFaults.SuggestMoreMemory(kill)}" };
         }
 
-        if (results.Logs.Explanation is not { } explanation || explanation.Pod != pod)
+        if (Logs.Explanation is not { } explanation || explanation.Pod != pod)
         {
             return verdict;
         }
@@ -201,31 +195,33 @@ internal sealed class ServiceView
 
     /// <summary>Returns the errors in the log of a Pod that does not work. They only explain a fault.</summary>
     public IReadOnlyList<Complaint> GetComplaints(PodState pod) =>
-        results.Logs.Explanation is { } explanation && explanation.Pod == pod ? explanation.Complaints : [];
+        Logs.Explanation is { } explanation && explanation.Pod == pod ? explanation.Complaints : [];
 
     /// <summary>Returns what decides whether a Pod gets a sidecar.</summary>
     public InjectionScope GetInjectionScope(ServicePod pod)
     {
-        MeshPod? injector = results
-            .Injectors.IfRead()
+        MeshPod? injector = evidence
+            .Find(ServiceEvidence.Injectors)
             ?.Where(static item => !item.IsTerminating)
             .MaxBy(static item => item.Started);
-        WebhookMatch? webhook = pod == service.PodWithoutSidecar ? results.Injection.Webhook : null;
+        WebhookMatch? webhook =
+            pod == service.PodWithoutSidecar ? evidence.Find(ServiceEvidence.Injection)?.Webhook : null;
         return new InjectionScope(pod.Id.Namespace, injector?.InjectorSettings, webhook);
     }
 
     /// <summary>Returns the services that the catalog has for a Pod whose init container waits.</summary>
     public IReadOnlyList<string> FindRegisteredNames(ServicePod pod) =>
-        pod == service.WaitingPod ? results.Injection.RegisteredNames : [];
+        pod == service.WaitingPod ? evidence.Find(ServiceEvidence.Injection)?.RegisteredNames ?? [] : [];
 
     public CreationFailure? RequireCreationFailure() =>
-        results
-            .CreationFailures.Where(static result => result.Failure is not { IsDenied: true })
+        evidence
+            .Get(ServiceEvidence.CreationFailures)
+            .Where(static result => result.Failure is not { IsDenied: true })
             .SelectMany(result => evidence.RequireOrSkip(result) ?? [])
             .FirstOrDefault();
 
     public RolloutStrategy? RequireUpdateStrategy(WorkloadId workload) =>
-        evidence.RequireOrSkip(results.UpdateStrategies[workload]);
+        evidence.RequireOrSkip(evidence.Get(ServiceEvidence.Strategies)[workload]);
 
     public ServicePod? FindUnreadyPod(CatalogInstance instance) =>
         service.Pods.Found.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));
@@ -261,12 +257,12 @@ internal sealed class ServiceView
 
     private ServiceLogs RequireLogs()
     {
-        foreach (Result<Denial[]> log in results.Logs.ServerDenials)
+        foreach (Result<Denial[]> log in Logs.ServerDenials)
         {
             evidence.RequireOrSkip(log);
         }
 
-        return results.Logs;
+        return Logs;
     }
 }
 

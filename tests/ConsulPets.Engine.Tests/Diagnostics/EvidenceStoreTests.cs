@@ -57,7 +57,7 @@ public class EvidenceStoreTests : FakeClusterTest
     public async Task Large_reads_run_one_at_a_time_and_test_writes_come_last()
     {
         List<string> steps = [];
-        Add("write", ReadCost.TestWrites);
+        Add("write", ReadCost.Test);
         Add("first large", ReadCost.Large);
         Add("second large", ReadCost.Large);
         Add("pod", ReadCost.Pods);

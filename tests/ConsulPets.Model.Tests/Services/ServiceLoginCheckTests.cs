@@ -7,6 +7,11 @@ namespace ConsulPets.Model.Tests.Services;
 
 public class ServiceLoginCheckTests
 {
+    private static readonly CollectedEvidence Evidence = CollectedEvidence
+        .Empty.With(ServiceEvidence.Settings, new(HasAcls: true, AllowsConnections: false))
+        .With(ServiceEvidence.Injectors, [])
+        .With(ServiceEvidence.Logins, ServiceLogins.None);
+
     [Theory]
     [InlineData(true, "kubectl rollout restart deployment web --namespace shop")]
     [InlineData(false, "")]
@@ -28,16 +33,10 @@ public class ServiceLoginCheckTests
         var methods = new LoginMethods(["k8s"], [], [new BindingRule("k8s", string.Empty, "service", "web")]);
         var results = new ServiceResults(
             new ServiceState(Given.Healthy(), catalog, pods, new(Read<ServiceRoute>(), new(new ServiceDefaults()))),
-            new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
-            hasInjector ? Read(sidecar with { Role = MeshRole.Injector }) : Read<MeshPod>(),
-            new Dictionary<ResourceKind, Result<MeshResource[]>>(),
-            new ServiceLogs([], [], null),
-            ServiceLogins.None with
-            {
-                Methods = new(methods),
-            },
-            Access: null,
-            CatalogNames: []
+            Evidence
+                .With(ServiceEvidence.Injectors, hasInjector ? [sidecar with { Role = MeshRole.Injector }] : [])
+                .With(ServiceEvidence.Logs, new([], [], null))
+                .With(ServiceEvidence.Logins, ServiceLogins.None with { Methods = new(methods) })
         );
 
         Assert.Equal(fix, $"{ServiceView.Evaluate(results, ServiceLoginCheck.Run).Fix?.ToCommand("consul")}");
@@ -65,13 +64,10 @@ public class ServiceLoginCheckTests
         var routing = new ServiceRouting(Read<ServiceRoute>(), new(new ServiceDefaults()));
         var results = new ServiceResults(
             new ServiceState(Given.Healthy(), catalog, new ServicePods([pod], [], []), routing),
-            new(new AccessSettings(HasAcls: true, AllowsConnections: false)),
-            Read<MeshPod>(),
-            new Dictionary<ResourceKind, Result<MeshResource[]>>(),
-            new ServiceLogs([], [], new PodExplanation(pod.State, [], [new(new(ConsulLogLevel.Error, error), 14)])),
-            ServiceLogins.None,
-            Access: null,
-            CatalogNames: []
+            Evidence.With(
+                ServiceEvidence.Logs,
+                new([], [], new(pod.State, [], [new(new(ConsulLogLevel.Error, error), 14)]))
+            )
         );
 
         CheckVerdict verdict = ServiceView.Evaluate(results, ServiceLoginCheck.Run);

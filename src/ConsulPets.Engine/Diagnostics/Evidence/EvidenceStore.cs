@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -15,8 +16,8 @@ internal enum ReadCost
     /// <summary>These grow with Consul's data, so they run one at a time.</summary>
     Large,
 
-    /// <summary>These come last and one at a time, so that no other read counts them.</summary>
-    TestWrites,
+    /// <summary>Test writes and test traffic come last, so that no other read sees their effects.</summary>
+    Test,
 }
 
 /// <summary>
@@ -114,6 +115,21 @@ internal sealed class EvidenceStore(
     /// <summary>Returns the result of a read without a key, such as one for a single Pod.</summary>
     public Task<Result<T>> TryAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan? timeout = null)
         where T : class => RunAsync<T>(async token => await read(token), timeout);
+
+    /// <summary>Returns a list of Kubernetes objects. Equal requests share one read.</summary>
+    public Task<Result<IReadOnlyList<JsonElement>>> ListAsync(
+        KubernetesResource kind,
+        string? namespaceName,
+        string? labels = null,
+        string? fields = null
+    )
+    {
+        Lazy<Task> read = new(() =>
+            TryAsync(token => cluster.Api.ListAsync(kind, namespaceName, labels, fields, token))
+        );
+        return (Task<Result<IReadOnlyList<JsonElement>>>)
+            reads.GetOrAdd((kind, namespaceName, labels, fields), read).Value;
+    }
 
     private Task<Result<T>> RunAsync<T>(Func<CancellationToken, Task<T?>> read, TimeSpan? timeout)
         where T : class =>

@@ -25,8 +25,8 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
         store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
         store.AddComposite(SetEvidence.Mesh, FindMeshFaultsAsync, ReadCost.Large);
         store.AddComposite(LastWritten, ReadLastWriteAsync, ReadCost.Large);
-        store.AddComposite(WriteProbes, token => new WriteProbe(cluster, set).RunAsync(token), ReadCost.TestWrites);
-        store.AddComposite(Signing, ProbeSigningAsync, ReadCost.TestWrites);
+        store.AddComposite(WriteProbes, token => new WriteProbe(cluster, set).RunAsync(token), ReadCost.Test);
+        store.AddComposite(Signing, ProbeSigningAsync, ReadCost.Test);
     }
 
     private Task<MeshFaults> FindMeshFaultsAsync(CancellationToken cancellationToken) =>

@@ -93,6 +93,10 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
         return value;
     }
 
+    /// <inheritdoc cref="RequireOrSkip{T}(Result{T})"/>
+    public T? RequireOrSkip<T>(EvidenceKey<T> key)
+        where T : class => RequireOrSkip(collected.GetResult(key));
+
     /// <summary>Returns null if a requested probe has not run. The check is then Unknown, even if denied.</summary>
     public T? RequireProbe<T>(Result<T> result)
         where T : class
