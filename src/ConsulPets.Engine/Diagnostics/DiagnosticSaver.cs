@@ -6,12 +6,12 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>
 /// Saves the state and the logs of a set. Each part is read on its own, and a part that fails is listed as missing.
 /// </summary>
-internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
+internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set, SecretFilter filter)
 {
-    private readonly DiagnosticArchive archive = new(reads.Filter);
-    private readonly ClusterConnection cluster = reads.Cluster;
-    private readonly KubernetesApi api = reads.Cluster.Api;
-    private readonly CancellationToken cancellationToken = reads.StopToken;
+    private readonly DiagnosticArchive archive = new(filter);
+    private readonly ClusterConnection cluster = store.Cluster;
+    private readonly KubernetesApi api = store.Cluster.Api;
+    private readonly CancellationToken cancellationToken = store.StopToken;
 
     /// <param name="token">The user's own ACL token, which the file must not contain either.</param>
     public async Task<ConsulDiagnostic> SaveAsync(string path, bool overwrites, string? token)
@@ -26,7 +26,7 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
             );
         }
 
-        reads.Filter.AddSecret(token ?? string.Empty);
+        filter.AddSecret(token ?? string.Empty);
         string version = DiagnosticSummary.ModuleVersion;
         string headline = FormattableString.Invariant(
             $"{set.Kind} {set.FullName}, saved at {cluster.Clock.GetUtcNow():u} by ConsulPets {version}."
@@ -59,8 +59,8 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
     private async Task<DiagnosticSummary> CollectAsync()
     {
         cluster.OnWaiting?.Invoke("reading objects, logs, and the state of each server");
-        DiagnosticTarget target = await DiagnosticTarget.FromPetSetAsync(reads, set);
-        var summary = new DiagnosticSummary(reads, target);
+        DiagnosticTarget target = await DiagnosticTarget.FromPetSetAsync(store, set);
+        var summary = new DiagnosticSummary(store, target, filter);
         await summary.ReadAsync();
         AddChecks(summary);
         AddComponents(summary);
@@ -310,7 +310,7 @@ internal sealed class DiagnosticSaver(PageReads reads, ObservedWorkload set)
     {
         JsonElement pod = item.Find("spec", "template") ?? item;
         return pod.Items("spec", "containers").Any()
-            ? InstalledPod.FromServer(pod, reads.Now).ConsulContainerNames
+            ? InstalledPod.FromServer(pod, store.Now).ConsulContainerNames
             : [];
     }
 

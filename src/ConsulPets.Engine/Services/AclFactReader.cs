@@ -9,14 +9,14 @@ namespace ConsulPets.Engine.Services;
 /// Describes what the token of a Pod allows. It reads no Secret, so it knows a token only from the binding rules of
 /// the Pod's login, or from a denial in a log.
 /// </summary>
-internal sealed class AclFactReader(PageReads page, ServiceReads reads, IReadOnlyList<ComponentLog> logs)
+internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IReadOnlyList<ComponentLog> logs)
 {
     private const int MaxTokens = 2;
 
     public async Task<IEnumerable<Fact>> ReadAsync(ServicePod pod)
     {
         var lines = new List<string>();
-        await page.TryAsync($"ACL rules of {pod.Id.Name}", async token =>
+        await page.TryPartAsync($"ACL rules of {pod.Id.Name}", async token =>
         {
             lines.AddRange(await DescribeLoginAsync(pod, token));
             foreach (string accessor in FindDeniedAccessors(pod).Take(MaxTokens))

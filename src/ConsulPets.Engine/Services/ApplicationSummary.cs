@@ -7,7 +7,7 @@ using ConsulPets.Stale;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Collects the facts about the Pod of an application for the page of Get-ConsulDiagnostic.</summary>
-internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget target, DiagnosticSummary summary)
+internal sealed class ApplicationSummary(EvidenceStore store, DiagnosticTarget target, DiagnosticSummary summary)
 {
     private const string ConsulPart = "Registration, intentions, and ACL rules";
     private const string AnnotationPrefix = "consul.hashicorp.com/";
@@ -17,8 +17,8 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
     public async Task<IReadOnlyList<Fact>> ReadAsync(NamedPod id)
     {
         JsonElement? json = null;
-        bool isRead = await reads.TryAsync($"Pod {id.FullName}", async token =>
-            json = await reads.Cluster.Api.FindInListAsync(KubernetesResource.Pods, id.Namespace, id.Name, token)
+        bool isRead = await store.TryPartAsync($"Pod {id.FullName}", async token =>
+            json = await store.Cluster.Api.FindInListAsync(KubernetesResource.Pods, id.Namespace, id.Name, token)
         );
         if (json is null)
         {
@@ -32,17 +32,17 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
             return facts;
         }
 
-        var pod = InstalledPod.FromOther(json.Value, new ComponentDetector(target.Workload), reads.Now);
-        var servicesRead = reads.ListAsync(KubernetesResource.Services, id.Namespace);
-        var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, id.Namespace);
-        var eventsRead = reads.ListAsync(
+        var pod = InstalledPod.FromOther(json.Value, new ComponentDetector(target.Workload), store.Now);
+        var servicesRead = store.ListPartAsync(KubernetesResource.Services, id.Namespace);
+        var policiesRead = store.ListPartAsync(KubernetesResource.NetworkPolicies, id.Namespace);
+        var eventsRead = store.ListPartAsync(
             KubernetesResource.Events,
             id.Namespace,
             fields: $"type=Warning,involvedObject.uid={pod.State.Uid}"
         );
-        ComponentLog[] logs = await new ComponentLogReader(reads).ReadAsync([pod]);
+        ComponentLog[] logs = await new ComponentLogReader(store).ReadAsync([pod]);
         IReadOnlyList<JsonElement> services = await servicesRead;
-        new SecretLearner(reads).Learn(pod);
+        new SecretLearner(store, summary.Filter).Learn(pod);
 
         AddPod(pod);
         Dictionary<string, string> labels = pod.Json.Labels();
@@ -56,8 +56,8 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
                 .Where(policy => NetworkFacts.GetPodSelector(policy).Matches(labels))
                 .Select(NetworkFacts.DescribePolicy)
         );
-        facts.AddRange(EventFacts.Describe(await eventsRead, [pod], reads.Now));
-        facts.AddRange(LogFacts.Describe(logs, target.Servers.Namespace, reads.Now));
+        facts.AddRange(EventFacts.Describe(await eventsRead, [pod], store.Now));
+        facts.AddRange(LogFacts.Describe(logs, target.Servers.Namespace, store.Now));
         if (target.IsPetSet)
         {
             // Both read lists that grow with the catalog, and a server gets one such request at a time.
@@ -66,7 +66,7 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
         }
         else
         {
-            reads.AddUnread(ConsulPart, "The servers are not a pet set.");
+            store.AddUnread(ConsulPart, "The servers are not a pet set.");
         }
 
         return facts;
@@ -89,22 +89,22 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
     }
 
     private Task<bool> RunChecksAsync(NamedPod pod) =>
-        reads.TryAsync(
+        store.TryPartAsync(
             "Test-ConsulService",
             async token =>
             {
-                var checks = await new ServiceChecker(reads.Cluster).RunAsync(target.Workload, null, pod, null, token);
+                var checks = await new ServiceChecker(store.Cluster).RunAsync(target.Workload, null, pod, null, token);
                 facts.AddRange(FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks));
             },
             DiagnosticSummary.CheckTimeout
         );
 
     private Task<bool> ReadConsulAsync(InstalledPod pod, IReadOnlyList<JsonElement> services, ComponentLog[] logs) =>
-        reads.TryAsync(
+        store.TryPartAsync(
             ConsulPart,
             async token =>
             {
-                PetSetObservation set = await reads.Cluster.Observer.ObserveAsync(
+                PetSetObservation set = await store.Cluster.Observer.ObserveAsync(
                     target.Workload,
                     new(ToleratesRefusal: true),
                     token
@@ -114,13 +114,13 @@ internal sealed class ApplicationSummary(PageReads reads, DiagnosticTarget targe
                     throw new IOException(set.ConsulRefusal?.Message ?? "No server responds.");
                 }
 
-                using var serviceReads = new ServiceReads(reads.Cluster, set, token);
+                using var serviceReads = new ServiceReads(store.Cluster, set, token);
                 ServicePod servicePod = new ServicePodReader(set).Read(pod.Json, services);
-                var catalog = new CatalogFactReader(reads, serviceReads, servicePod);
+                var catalog = new CatalogFactReader(store, serviceReads, servicePod);
                 facts.AddRange(await catalog.ReadAsync());
                 if ((await serviceReads.Settings).IfRead() is not { HasAcls: false })
                 {
-                    var rules = new AclFactReader(reads, serviceReads, logs);
+                    var rules = new AclFactReader(store, serviceReads, logs);
                     foreach (ServicePod holder in catalog.GatewayPods.Prepend(servicePod))
                     {
                         facts.AddRange(await rules.ReadAsync(holder));

@@ -6,7 +6,7 @@ using ConsulPets.Services;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Describes the registration of a Pod, its intentions, and the services that it calls.</summary>
-internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, ServicePod pod)
+internal sealed class CatalogFactReader(EvidenceStore page, ServiceReads reads, ServicePod pod)
 {
     private const int MaxServices = 5;
     private const int MaxGateways = 2;
@@ -50,7 +50,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
             ListIfFew("Services that it calls", upstreamInstances);
         }
 
-        await page.TryAsync("Ingress gateways", async token =>
+        await page.TryPartAsync("Ingress gateways", async token =>
         {
             JsonElement list = await LookUpAsync($"health/ingress/{Uri.EscapeDataString(name)}", token);
             gateways.AddRange(list.Items().Select(static entry => ServiceJson.ParseInstance(entry, null)));
@@ -115,7 +115,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
     private async Task<Intention[]> ReadIntentionsAsync(string side, string service)
     {
         Intention[] intentions = [];
-        await page.TryAsync("Intentions", async token =>
+        await page.TryPartAsync("Intentions", async token =>
         {
             string path = $"connect/intentions/match?by={side}&name={Uri.EscapeDataString(service)}";
             JsonElement matches = await LookUpAsync(path, token);
@@ -146,7 +146,7 @@ internal sealed class CatalogFactReader(PageReads page, ServiceReads reads, Serv
             .Take(MaxGateways);
         foreach (CatalogInstance gateway in examples)
         {
-            IReadOnlyList<JsonElement> pods = await page.ListAsync(
+            IReadOnlyList<JsonElement> pods = await page.ListPartAsync(
                 KubernetesResource.Pods,
                 gateway.Pod!.Namespace,
                 fields: $"metadata.name={gateway.Pod.Name}"

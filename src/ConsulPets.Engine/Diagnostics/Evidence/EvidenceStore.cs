@@ -36,10 +36,17 @@ internal sealed class EvidenceStore(
 
     private readonly List<Row> rows = [];
     private readonly ConcurrentDictionary<object, Lazy<Task>> reads = new();
+    private readonly ConcurrentQueue<(string Part, string Reason)> unreadParts = new();
 
     public ClusterConnection Cluster => cluster;
 
     public CancellationToken StopToken => cancellationToken;
+
+    /// <summary>When the reads began.</summary>
+    public DateTimeOffset Now { get; } = cluster.Clock.GetUtcNow();
+
+    /// <summary>The parts of a page that were not read.</summary>
+    public IEnumerable<(string Part, string Reason)> UnreadParts => unreadParts;
 
     /// <summary>Adds the row of a read whose failure becomes its result.</summary>
     /// <param name="read">Returns null if there is nothing to read.</param>
@@ -129,6 +136,38 @@ internal sealed class EvidenceStore(
         );
         return (Task<Result<IReadOnlyList<JsonElement>>>)
             reads.GetOrAdd((kind, namespaceName, labels, fields), read).Value;
+    }
+
+    /// <summary>Reads a part of a page. After a failure, it records the part as unread, and returns false.</summary>
+    public async Task<bool> TryPartAsync(string part, Func<CancellationToken, Task> read, TimeSpan? timeout = null)
+    {
+        ObservedFailure? failure = await cluster.RunOptionalAsync(read, cancellationToken, timeout ?? defaultTimeout);
+        RecordFailure(part, failure);
+        return failure is null;
+    }
+
+    /// <summary>Lists objects for a page. After a failure, it records them as unread, and returns none.</summary>
+    public async Task<IReadOnlyList<JsonElement>> ListPartAsync(
+        KubernetesResource kind,
+        string namespaceName,
+        string? labels = null,
+        string? fields = null
+    )
+    {
+        Result<IReadOnlyList<JsonElement>> list = await ListAsync(kind, namespaceName, labels, fields);
+        RecordFailure($"{kind.Kind} objects in {namespaceName}", list.Failure);
+        return list.IfRead() ?? [];
+    }
+
+    public void AddUnread(string part, string reason) => unreadParts.Enqueue((part, reason));
+
+    private void RecordFailure(string part, ObservedFailure? failure)
+    {
+        if (failure is not null)
+        {
+            bool isForbidden = failure.ErrorId == ErrorId.KubernetesForbidden;
+            AddUnread(part, isForbidden ? "The account lacks the permission." : failure.Message);
+        }
     }
 
     private Task<Result<T>> RunAsync<T>(Func<CancellationToken, Task<T?>> read, TimeSpan? timeout)

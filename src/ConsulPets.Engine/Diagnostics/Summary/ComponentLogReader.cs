@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed record ComponentLog(InstalledPod Pod, JsonElement Container, bool IsPrevious, ContainerLines Content);
 
 /// <summary>Reads the logs of Consul's own containers, and no others.</summary>
-internal sealed class ComponentLogReader(PageReads reads)
+internal sealed class ComponentLogReader(EvidenceStore store)
 {
     private const int MaxTailLines = 5000;
     private const int MaxBytes = 4 << 20;
@@ -44,7 +44,7 @@ internal sealed class ComponentLogReader(PageReads reads)
             if (!status.Is("ready"))
             {
                 string part = $"Log of '{container.Text("name")}' in {pod.State.Name}";
-                reads.AddUnread(part, "The container can run other programs than Consul.");
+                store.AddUnread(part, "The container can run other programs than Consul.");
             }
 
             yield break;
@@ -71,7 +71,7 @@ internal sealed class ComponentLogReader(PageReads reads)
         var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name, IsInit: false, Status: default);
         var newestLines = new List<(DateTimeOffset Time, string Text)>();
         var olderLines = new List<(DateTimeOffset Time, string Text)>();
-        await reads.TryAsync(part, async token =>
+        await store.TryPartAsync(part, async token =>
         {
             await ReadLinesAsync(newestLines, ("tailLines", MaxTailLines), token);
             if (newestLines.Count >= MaxTailLines)
@@ -82,7 +82,7 @@ internal sealed class ComponentLogReader(PageReads reads)
 
         if (olderLines is [.., var lastLine] && lastLine.Time < newestLines[0].Time)
         {
-            reads.AddUnread(part, "Its middle is skipped, because it is too long.");
+            store.AddUnread(part, "Its middle is skipped, because it is too long.");
         }
 
         // The limit of bytes can end inside a secret, which no pattern then recognizes.
@@ -111,7 +111,7 @@ internal sealed class ComponentLogReader(PageReads reads)
                 ("previous", isPrevious ? "true" : null),
             ];
             await foreach (
-                var line in LogStreams.ReadAsync(reads.Cluster.Api, pod.State.Namespace, source, options, token)
+                var line in LogStreams.ReadAsync(store.Cluster.Api, pod.State.Namespace, source, options, token)
             )
             {
                 target.Add(line);

@@ -3,7 +3,7 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Collects the facts about one Consul for the page of Get-ConsulDiagnostic.</summary>
-internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target)
+internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget target, SecretFilter filter)
 {
     // Each log costs a request, and a DaemonSet can have hundreds of Pods, so the page reads only a sample.
     private const int MaxServerLogs = 7;
@@ -18,6 +18,8 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
 
     public Installation Installation { get; private set; } = new(target.Servers);
 
+    public SecretFilter Filter => filter;
+
     public IReadOnlyList<ComponentLog> Logs { get; private set; } = [];
 
     /// <summary>Empty if the checks could not run.</summary>
@@ -26,12 +28,16 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
     /// <summary>The Pods whose logs are read: the servers, and examples of the others.</summary>
     public IEnumerable<InstalledPod> ExamplePods => Installation.Workloads.SelectMany(SelectExamples);
 
+    /// <summary>Creates the store of a page. The checks have their own, which belongs to their observation.</summary>
+    public static EvidenceStore CreateStore(ClusterConnection cluster, CancellationToken cancellationToken) =>
+        new(cluster, TimeSpan.FromSeconds(20), cancellationToken);
+
     public async Task ReadAsync()
     {
         Task<string> versionRead = ReadKubernetesVersionAsync();
-        Installation = await new InstallationReader(reads, target).ReadAsync();
-        Task secretsRead = new SecretLearner(reads).LearnAsync(Installation, target.Workload);
-        Logs = await new ComponentLogReader(reads).ReadAsync(ExamplePods);
+        Installation = await new InstallationReader(store, target).ReadAsync();
+        Task secretsRead = new SecretLearner(store, filter).LearnAsync(Installation, target.Workload);
+        Logs = await new ComponentLogReader(store).ReadAsync(ExamplePods);
         NameSkippedLogs();
 
         // The checks come after the logs, because a server logs the requests that it denies.
@@ -41,7 +47,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         AddFindings();
         AddSettings();
         InstalledPod[] pods = [.. Installation.Pods];
-        var workloadFacts = new WorkloadFacts(target, reads.Now);
+        var workloadFacts = new WorkloadFacts(target, store.Now);
         facts.AddRange(Installation.Workloads.SelectMany(workloadFacts.Describe));
         facts.AddRange(ClientSettings.Describe(servers));
         facts.AddRange(Installation.UnusedClaims.Select(workloadFacts.DescribeUnusedClaim));
@@ -49,15 +55,19 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         facts.AddRange(Installation.UnsyncedResources.Select(workloadFacts.Describe));
         facts.AddRange(Installation.NetworkPolicies.Select(NetworkFacts.DescribePolicy));
         facts.AddRange(Installation.Services.Select(service => NetworkFacts.DescribeService(service, pods)));
-        facts.AddRange(EventFacts.Describe(Installation.Warnings, pods, reads.Now));
-        facts.AddRange(LogFacts.Describe(Logs, target.Servers.Namespace, reads.Now));
+        facts.AddRange(EventFacts.Describe(Installation.Warnings, pods, store.Now));
+        facts.AddRange(LogFacts.Describe(Logs, target.Servers.Namespace, store.Now));
     }
 
     /// <param name="applicationFacts">The facts about an application, which come first in each section.</param>
     public string Render(IEnumerable<Fact> applicationFacts)
     {
-        string title = FormattableString.Invariant($"Consul in {target.Workload.FullName} at {reads.Now:u}");
-        return SummaryPage.Render(title, [.. applicationFacts, .. facts, .. reads.Unread], reads.Filter);
+        string title = FormattableString.Invariant($"Consul in {target.Workload.FullName} at {store.Now:u}");
+        IEnumerable<Fact> unreadFacts =
+            from item in store.UnreadParts.Order()
+            group item.Part by item.Reason into parts
+            select Fact.Unread(Phrases.List([.. parts.Distinct()], maxNames: 8), parts.Key);
+        return SummaryPage.Render(title, [.. applicationFacts, .. facts, .. unreadFacts], filter);
     }
 
     private IEnumerable<InstalledPod> SelectExamples(InstalledWorkload workload) =>
@@ -73,13 +83,13 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
             if (skippedCount > 0)
             {
                 string part = $"Logs of {Phrases.Count(skippedCount, "Pod")} of {workload.Id.Name}";
-                reads.AddUnread(part, "Other Pods of the workload serve as examples.");
+                store.AddUnread(part, "Other Pods of the workload serve as examples.");
             }
         }
     }
 
     private Task<bool> RunChecksAsync() =>
-        reads.TryAsync("Checks", target.IsOnlyRelease ? CheckReleaseAsync : CheckServersAsync, CheckTimeout);
+        store.TryPartAsync("Checks", target.IsOnlyRelease ? CheckReleaseAsync : CheckServersAsync, CheckTimeout);
 
     private async Task CheckServersAsync(CancellationToken cancellationToken)
     {
@@ -88,7 +98,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
             throw new IOException($"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
         }
 
-        var checker = new PetSetChecker(reads.Cluster);
+        var checker = new PetSetChecker(store.Cluster);
         (PetSetObservation set, CollectedEvidence evidence) = await checker.ObserveAsync(
             target.Workload,
             cancellationToken
@@ -97,16 +107,16 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         servers = set.Servers;
         if (servers.All(static server => server.Settings.Count == 0))
         {
-            reads.AddUnread("Settings in effect", "No server has reported them. The token needs agent:read.");
+            store.AddUnread("Settings in effect", "No server has reported them. The token needs agent:read.");
         }
     }
 
     private async Task CheckReleaseAsync(CancellationToken cancellationToken)
     {
-        var finder = new ReleaseFinder(reads.Cluster, target.Servers.Namespace);
+        var finder = new ReleaseFinder(store.Cluster, target.Servers.Namespace);
         CheckVerdict verdict = ReleaseCheck.Evaluate(
             await finder.ReadAsync(target.Workload, cancellationToken),
-            reads.Now
+            store.Now
         );
         string text = $"The release has no servers. {verdict.Detail}";
         facts.Add(new Fact(PageSection.Findings, null, text, FactPriority.High));
@@ -115,8 +125,8 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
     private async Task<string> ReadKubernetesVersionAsync()
     {
         int? minor = null;
-        await reads.TryAsync("Version of Kubernetes", async token =>
-            minor = await reads.Cluster.Api.ReadMinorVersionAsync(token)
+        await store.TryPartAsync("Version of Kubernetes", async token =>
+            minor = await store.Cluster.Api.ReadMinorVersionAsync(token)
         );
         return minor is null ? "unknown" : $"1.{minor}";
     }
@@ -130,7 +140,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
         facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
         if (Installation.Release is { } release)
         {
-            string age = Fact.FormatAge(reads.Now - (release.Created ?? reads.Now));
+            string age = Fact.FormatAge(store.Now - (release.Created ?? store.Now));
             text =
                 $"Helm release {target.Workload.Release}: chart {release.Chart}, "
                 + $"revision {release.Number} is {release.Status}, age={age}";
@@ -158,7 +168,7 @@ internal sealed class DiagnosticSummary(PageReads reads, DiagnosticTarget target
             from setting in SettingReader.ReadText(string.Empty, file.Value)
             select setting,
         ];
-        reads.Filter.Learn(values.Concat(settings));
+        filter.Learn(values.Concat(settings));
         Add(PageSection.Values, values, FactPriority.High);
 
         // With Helm, the user's own settings are among the values.

@@ -17,10 +17,12 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
             ? InstalledPod.FromServer(pod, now)
             : InstalledPod.FromOther(pod, new ComponentDetector(Workload), now);
 
-    public static async Task<DiagnosticTarget> FromPetSetAsync(PageReads reads, ObservedWorkload set)
+    public static async Task<DiagnosticTarget> FromPetSetAsync(EvidenceStore store, ObservedWorkload set)
     {
         JsonElement json = default;
-        await reads.TryAsync($"{set.Kind} {set.Name}", async token => json = await reads.Cluster.GetAsync(set, token));
+        await store.TryPartAsync($"{set.Kind} {set.Name}", async token =>
+            json = await store.Cluster.GetAsync(set, token)
+        );
         return new DiagnosticTarget(new WorkloadId($"{set.Kind}", set.Namespace, set.Name), json, set, IsPetSet: true);
     }
 
@@ -34,12 +36,12 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
     )
     {
         // The module's roles cannot list Deployments, but a Pod names its owner.
-        var reads = new PageReads(cluster, cancellationToken);
-        var stateReader = new PodStateReader(reads.Now);
-        var deployments = (await reads.ListAsync(KubernetesResource.Deployments, namespaceName)).Select(item =>
+        EvidenceStore store = DiagnosticSummary.CreateStore(cluster, cancellationToken);
+        var stateReader = new PodStateReader(store.Now);
+        var deployments = (await store.ListPartAsync(KubernetesResource.Deployments, namespaceName)).Select(item =>
             (Id: new WorkloadId("Deployment", namespaceName, item.Name()), Json: item)
         );
-        var owners = (await reads.ListAsync(KubernetesResource.Pods, namespaceName))
+        var owners = (await store.ListPartAsync(KubernetesResource.Pods, namespaceName))
             .Select(pod => (Id: stateReader.Read(pod).Owner, Pod: pod))
             .Select(static owner => (owner.Id, Json: CreateWorkload(owner.Id, owner.Pod)));
         var matches = deployments

@@ -8,7 +8,7 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Reads the objects of a Consul. It needs no server, and each read can fail on its own.</summary>
-internal sealed class InstallationReader(PageReads reads, DiagnosticTarget target)
+internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget target)
 {
     private const int MaxWorkloads = 25;
 
@@ -24,11 +24,11 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
 
     public async Task<Installation> ReadAsync()
     {
-        var servicesRead = reads.ListAsync(KubernetesResource.Services, namespaceName);
-        var policiesRead = reads.ListAsync(KubernetesResource.NetworkPolicies, namespaceName);
-        var eventsRead = reads.ListAsync(KubernetesResource.Events, namespaceName, fields: "type=Warning");
+        var servicesRead = store.ListPartAsync(KubernetesResource.Services, namespaceName);
+        var policiesRead = store.ListPartAsync(KubernetesResource.NetworkPolicies, namespaceName);
+        var eventsRead = store.ListPartAsync(KubernetesResource.Events, namespaceName, fields: "type=Warning");
         Task<(HelmRevision? Newest, ReleaseObject[] Objects)> releaseRead = ReadReleaseAsync();
-        var claimsRead = reads.ListAsync(KubernetesResource.Claims, namespaceName);
+        var claimsRead = store.ListPartAsync(KubernetesResource.Claims, namespaceName);
         Task<JsonElement[]> configMapsRead = ReadConfigMapsAsync();
         InstalledWorkload[] workloads = await ReadWorkloadsAsync();
 
@@ -70,8 +70,8 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
     private async Task<IEnumerable<JsonElement>> ReadRejectionsAsync(IReadOnlyList<JsonElement> localEvents)
     {
         IReadOnlyList<JsonElement> events = localEvents;
-        await reads.TryAsync("Rejected Pods in other namespaces", async token =>
-            events = await reads.Cluster.Api.ListAsync(
+        await store.TryPartAsync("Rejected Pods in other namespaces", async token =>
+            events = await store.Cluster.Api.ListAsync(
                 KubernetesResource.Events,
                 null,
                 null,
@@ -87,8 +87,8 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
     private async Task<MeshResource[]> ReadUnsyncedResourcesAsync()
     {
         IReadOnlyList<MeshResource> resources = [];
-        await reads.TryAsync("Custom resources", async token =>
-            resources = await MeshResourceReader.ListAsync(reads.Cluster.Api, ResourceKind.All, token)
+        await store.TryPartAsync("Custom resources", async token =>
+            resources = await MeshResourceReader.ListAsync(store.Cluster.Api, ResourceKind.All, token)
         );
         return [.. resources.Where(static resource => resource.IsSynced is not true)];
     }
@@ -103,8 +103,8 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             .ForEach(pod => MarkAsUsed(pod.Json));
         bool isRead =
             unusedClaims.Count == 0
-            || await reads.TryAsync("Unused claims", token =>
-                reads.Cluster.Api.ForEachAsync(
+            || await store.TryPartAsync("Unused claims", token =>
+                store.Cluster.Api.ForEachAsync(
                     KubernetesResource.Pods,
                     namespaceName,
                     null,
@@ -152,12 +152,12 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         var objectsRead = Task.WhenAll(ReleaseKinds.Select(ListReleaseAsync));
         var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods);
         Task<JsonElement[]> agentsRead = FindAgentsAsync();
-        IReadOnlyList<JsonElement> selectedPods = await reads.ListAsync(
+        IReadOnlyList<JsonElement> selectedPods = await store.ListPartAsync(
             KubernetesResource.Pods,
             namespaceName,
             target.Workload.Selector
         );
-        InstalledPod[] servers = [.. selectedPods.Select(pod => target.ReadServer(pod, reads.Now)).Where(IsServer)];
+        InstalledPod[] servers = [.. selectedPods.Select(pod => target.ReadServer(pod, store.Now)).Where(IsServer)];
         Dictionary<WorkloadId, JsonElement> objects = (await objectsRead)
             .SelectMany(static kind => kind)
             .ToDictionary(
@@ -168,7 +168,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             .Select(static item => item.Json)
             .Concat(await agentsRead)
             .ExceptBy(servers.Select(static pod => pod.State.Uid), static pod => pod.Uid())
-            .Select(pod => InstalledPod.FromOther(pod, detector, reads.Now))
+            .Select(pod => InstalledPod.FromOther(pod, detector, store.Now))
             .ToLookup(static pod => pod.State.Owner);
         InstalledWorkload[] others =
         [
@@ -180,7 +180,7 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         ];
         if (others.Length > MaxWorkloads)
         {
-            reads.AddUnread("Workloads", $"{others.Length - MaxWorkloads} more use these servers.");
+            store.AddUnread("Workloads", $"{others.Length - MaxWorkloads} more use these servers.");
         }
 
         return [new InstalledWorkload(target.Servers, target.Json, servers), .. others.Take(MaxWorkloads)];
@@ -197,22 +197,22 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
             return [];
         }
 
-        IReadOnlyList<JsonElement> items = await reads.ListAsync(resource, namespaceName, selector);
+        IReadOnlyList<JsonElement> items = await store.ListPartAsync(resource, namespaceName, selector);
         return [.. items.Where(detector.IsInRelease).Select(item => (resource.Kind, item))];
     }
 
     private async Task<JsonElement[]> FindAgentsAsync()
     {
         var agents = new List<JsonElement>();
-        if (!await reads.TryAsync("Agents in other namespaces", token => SearchAsync(null, token)))
+        if (!await store.TryPartAsync("Agents in other namespaces", token => SearchAsync(null, token)))
         {
-            await reads.TryAsync("Agents", token => SearchAsync(namespaceName, token));
+            await store.TryPartAsync("Agents", token => SearchAsync(namespaceName, token));
         }
 
         return [.. agents];
 
         Task SearchAsync(string? searchedNamespace, CancellationToken cancellationToken) =>
-            reads.Cluster.Api.ForEachAsync(
+            store.Cluster.Api.ForEachAsync(
                 KubernetesResource.Pods,
                 searchedNamespace,
                 $"{MeshPodReader.InjectedLabel}!=injected",
@@ -239,9 +239,9 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
         return [.. maps.OrderBy(static map => map.Name(), StringComparer.Ordinal)];
 
         Task AddAsync(string name) =>
-            reads.TryAsync($"ConfigMap {name}", async token =>
+            store.TryPartAsync($"ConfigMap {name}", async token =>
                 maps.Add(
-                    await reads.Cluster.Api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, token)
+                    await store.Cluster.Api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, token)
                         ?? throw new IOException("It does not exist.")
                 )
             );
@@ -256,9 +256,9 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
 
         HelmRevision? newest = null;
         HelmRevision? earlier = null;
-        await reads.TryAsync("Helm release", async token =>
+        await store.TryPartAsync("Helm release", async token =>
         {
-            var index = await ReleaseIndex.ListAsync(reads.Cluster.Api, namespaceName, name, token);
+            var index = await ReleaseIndex.ListAsync(store.Cluster.Api, namespaceName, name, token);
             ReleaseRevision[] revisions = [.. index[name]];
             newest = await FindAsync(revisions.FirstOrDefault(), token)
                 ?? throw new IOException("The release has no Secret.");
@@ -268,12 +268,12 @@ internal sealed class InstallationReader(PageReads reads, DiagnosticTarget targe
                 ?? revisions.ElementAtOrDefault(1);
             earlier = start == revisions[0] ? null : await FindAsync(start, token);
         });
-        var reader = new ReleaseObjectReader(reads.Cluster, namespaceName);
-        return (newest, newest is null ? [] : await reader.ReadAsync(newest, earlier, reads.StopToken));
+        var reader = new ReleaseObjectReader(store.Cluster, namespaceName);
+        return (newest, newest is null ? [] : await reader.ReadAsync(newest, earlier, store.StopToken));
 
         async Task<HelmRevision?> FindAsync(ReleaseRevision? revision, CancellationToken token) =>
             revision is null
                 ? null
-                : await HelmRevision.FindAsync(reads.Cluster.Api, namespaceName, revision.Secret, token);
+                : await HelmRevision.FindAsync(store.Cluster.Api, namespaceName, revision.Secret, token);
     }
 }

@@ -5,7 +5,7 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Finds the secrets that a log or a message can repeat without their names.</summary>
-internal sealed class SecretLearner(PageReads reads)
+internal sealed class SecretLearner(EvidenceStore store, SecretFilter filter)
 {
     private const int MaxPodsPerWorkload = 7;
 
@@ -39,7 +39,7 @@ internal sealed class SecretLearner(PageReads reads)
         string[][] secrets = await Task.WhenAll(names.Distinct().Select(name => ReadSecretAsync(set.Namespace, name)));
         foreach (string entry in secrets.SelectMany(static entries => entries))
         {
-            reads.Filter.AddSecret(entry);
+            filter.AddSecret(entry);
         }
     }
 
@@ -47,14 +47,14 @@ internal sealed class SecretLearner(PageReads reads)
     {
         Learn(pod.Json);
         IEnumerable<Setting> options = pod.ConsulContainers.SelectMany(CommandLines.Read);
-        reads.Filter.Learn(options);
+        filter.Learn(options);
     }
 
     private void Learn(JsonElement item)
     {
         if (item.ValueKind == JsonValueKind.Object)
         {
-            reads.Filter.Learn(JsonNode.Parse(item.GetRawText()));
+            filter.Learn(JsonNode.Parse(item.GetRawText()));
         }
     }
 
@@ -63,18 +63,18 @@ internal sealed class SecretLearner(PageReads reads)
     {
         try
         {
-            JsonElement secret = await reads.Cluster.Api.FindAsync(
+            JsonElement secret = await store.Cluster.Api.FindAsync(
                 KubernetesResource.Secrets,
                 namespaceName,
                 name,
-                reads.StopToken
+                store.StopToken
             ) ?? default;
             IEnumerable<string> entries = secret.Map("data").Keys.Where(static entry => entry != "namespace");
             return [.. entries.Select(entry => SecretData.FindEntry(secret, entry) ?? string.Empty)];
         }
         catch (ConsulPetsException exception)
         {
-            reads.Cluster.OnVerbose?.Invoke(
+            store.Cluster.OnVerbose?.Invoke(
                 $"Cannot read the Secret '{name}', so its values are hidden only where their names or "
                     + $"formats show that they are secret. {exception.Message}"
             );

@@ -22,26 +22,30 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
     {
         Resolver.CheckInput(PetSet);
         ClusterConnection cluster = await OpenAsync();
-        var reads = new PageReads(WithProgress(cluster, "Reading the facts about Consul"), StopToken);
-        DiagnosticTarget target = await FindTargetAsync(reads);
+        EvidenceStore store = DiagnosticSummary.CreateStore(
+            WithProgress(cluster, "Reading the facts about Consul"),
+            StopToken
+        );
+        DiagnosticTarget target = await FindTargetAsync(store);
         NamedPod? pod = Pod is null ? null : new ServiceArgument(Pod, "-Pod").ParsePod(target.Servers.Namespace);
 
-        reads.Filter.AddSecret(Resolver.FindToken() ?? string.Empty);
-        var summary = new DiagnosticSummary(reads, target);
+        var filter = new SecretFilter();
+        filter.AddSecret(Resolver.FindToken() ?? string.Empty);
+        var summary = new DiagnosticSummary(store, target, filter);
         await summary.ReadAsync();
         IReadOnlyList<Fact> applicationFacts = pod is null
             ? []
-            : await new ApplicationSummary(reads, target, summary).ReadAsync(pod);
+            : await new ApplicationSummary(store, target, summary).ReadAsync(pod);
         await WriteAsync(summary.Render(applicationFacts));
     }
 
-    private async Task<DiagnosticTarget> FindTargetAsync(PageReads reads)
+    private async Task<DiagnosticTarget> FindTargetAsync(EvidenceStore store)
     {
-        ClusterConnection cluster = reads.Cluster;
+        ClusterConnection cluster = store.Cluster;
         try
         {
             ObservedWorkload set = await Resolver.FindOnePetSetAsync(cluster, PetSet);
-            return await DiagnosticTarget.FromPetSetAsync(reads, set);
+            return await DiagnosticTarget.FromPetSetAsync(store, set);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId == ErrorId.PetSetNotFound && PetSet is not { IsPath: true })

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Hosting;
 
@@ -33,8 +34,11 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         string action = $"Save the state and the logs of {set.FullName} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            var reads = new PageReads(WithProgress(cluster, $"Saving the state of {set.FullName}"), StopToken);
-            var saver = new DiagnosticSaver(reads, set);
+            EvidenceStore store = DiagnosticSummary.CreateStore(
+                WithProgress(cluster, $"Saving the state of {set.FullName}"),
+                StopToken
+            );
+            var saver = new DiagnosticSaver(store, set, new SecretFilter());
             ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, Resolver.FindToken());
             if (diagnostic.Missing.Length > 0)
             {
