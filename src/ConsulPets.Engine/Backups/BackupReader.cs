@@ -161,7 +161,7 @@ internal sealed class BackupReader(KubernetesApi api)
         [
             .. pods.Where(pod => pod.Labels().GetValueOrDefault("app.kubernetes.io/instance") == cronJob.Name())
                 .OrderByDescending(static pod =>
-                    GetContainerStatus(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")
+                    ContainerStatus.Read(pod, BackupManifest.BackupContainer).End?.Finished
                 ),
         ];
         BackupReport? report = runs.Select(pod => FindReport(pod, setName))
@@ -223,9 +223,9 @@ internal sealed class BackupReader(KubernetesApi api)
     // An upload that still runs has no result, so the report of the previous run counts.
     private static BackupReport? ParseReport(JsonElement pod, string setName)
     {
-        JsonElement backup = GetContainerStatus(pod, BackupManifest.BackupContainer);
-        BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), setName);
-        if (report is { Problem: not null } && backup.Text("state", "terminated", "reason") == "OOMKilled")
+        ContainerEnd? backup = ContainerStatus.Read(pod, BackupManifest.BackupContainer).End;
+        BackupReport? report = BackupReport.Parse(backup?.Message ?? string.Empty, setName);
+        if (report is { Problem: not null } && backup is { IsOutOfMemory: true })
         {
             return report with
             {
@@ -235,38 +235,33 @@ internal sealed class BackupReader(KubernetesApi api)
             };
         }
 
-        JsonElement upload = GetContainerStatus(pod, DestinationPod.UploadContainer);
-        if (report is null || report.Problem is not null || upload.ValueKind == JsonValueKind.Undefined)
+        var upload = ContainerStatus.Read(pod, DestinationPod.UploadContainer);
+        if (report is null || report.Problem is not null || upload == ContainerStatus.Missing)
         {
             return report;
         }
 
-        if (upload.Find("state", "terminated") is { } termination)
+        if (upload.End is { } termination)
         {
             return AddUploadResult(report, termination, setName);
         }
 
-        string? reason = upload.TextOrNull("state", "waiting", "message");
+        string? reason = upload.WaitingMessage;
         return reason is null ? null : report with { Problem = $"The upload does not start: {reason}" };
     }
 
-    private static BackupReport AddUploadResult(BackupReport report, JsonElement termination, string setName)
+    private static BackupReport AddUploadResult(BackupReport report, ContainerEnd termination, string setName)
     {
-        string message = termination.Text("message");
+        string message = termination.Message;
         if (BackupReport.Parse(message, setName) is { } uploadReport)
         {
             return report with { UploadedNames = uploadReport.UploadedNames, Problem = uploadReport.Problem };
         }
 
         string lastLine = message.Trim().Split('\n')[^1];
-        string problem = $"The upload was interrupted ({termination.Text("reason")}): {lastLine}";
+        string problem = $"The upload was interrupted ({termination.Reason}): {lastLine}";
         return report with { UploadedNames = null, Problem = problem.TrimEnd(':', ' ') };
     }
-
-    public static JsonElement GetContainerStatus(JsonElement pod, string container) =>
-        pod.Items("status", "initContainerStatuses")
-            .Concat(pod.Items("status", "containerStatuses"))
-            .FirstOrDefault(status => status.Text("name") == container);
 
     private static string GetVariable(JsonElement cronJob, string name) =>
         BackupManifest.GetVariable(BackupManifest.GetContainer(cronJob), name);

@@ -79,9 +79,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                 DestinationPod.GetUploadPath(pod).Length > 0
                     ? DestinationPod.UploadContainer
                     : BackupManifest.BackupContainer;
-            long? exitCode = BackupReader
-                .GetContainerStatus(pod, lastContainer)
-                .Number("state", "terminated", "exitCode");
+            int? exitCode = ContainerStatus.Read(pod, lastContainer).End?.Code;
             if (BackupManifest.GetSidecarNames(pod).Length > 0 && exitCode is not null)
             {
                 succeeded = exitCode == 0;

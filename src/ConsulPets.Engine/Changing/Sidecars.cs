@@ -80,8 +80,10 @@ internal static class Sidecars
     public static bool HasProxy(JsonElement pod) =>
         pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers")).Any(IsProxy);
 
-    public static bool IsProxy(JsonElement container) =>
-        ProxyNames.Any(name => container.Text("name").StartsWith(name, StringComparison.Ordinal));
+    public static bool IsProxy(JsonElement container) => IsProxy(container.Text("name"));
+
+    public static bool IsProxy(string container) =>
+        ProxyNames.Any(name => container.StartsWith(name, StringComparison.Ordinal));
 
     private static JsonObject MergeWithServerOptOuts(
         JsonElement serverPod,

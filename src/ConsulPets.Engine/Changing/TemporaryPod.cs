@@ -310,14 +310,8 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
             return new TemporaryPodResult(null, $"{reason}: {pod.Text("status", "message")}".TrimEnd(' ', ':'));
         }
 
-        return pod.Items("status", "containerStatuses")
-            .Where(status => status.Text("name") == container)
-            .Select(static status => status.Find("state", "terminated"))
-            .OfType<JsonElement>()
-            .Select(static termination => new TemporaryPodResult(
-                termination.Count("exitCode"),
-                termination.Text("message").Trim()
-            ))
-            .FirstOrDefault();
+        return ContainerStatus.Read(pod, container).End is { } end
+            ? new TemporaryPodResult(end.Code, end.Message.Trim())
+            : null;
     }
 }

@@ -3,35 +3,33 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>A container of a server's Pod.</summary>
-/// <param name="Status">The status of the container. Undefined until the Pod is on a node.</param>
-internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit, JsonElement Status)
+internal sealed record LogSource(ObservedPod Pod, string Container)
 {
+    public ContainerStatus Status { get; init; } = ContainerStatus.Missing;
+
     public bool IsConsul => Container == Pod.Container;
 
     public string Name => IsConsul ? Pod.Name : $"{Pod.Name}/{Container}";
 
-    public bool IsRunning => Status.Find("state", "running") is not null;
+    public bool IsRunning => Status.IsRunning;
 
-    public bool HasEndedRun =>
-        (Status.Find("state", "terminated") ?? Status.Find("lastState", "terminated")) is not null;
+    public bool HasEndedRun => Status.LastEnd is not null;
 
     public bool HasLog => IsRunning || HasEndedRun;
 
     /// <summary>Identifies one run of the container.</summary>
-    public (string Pod, int Restarts) Run => (Pod.Uid, Status.Count("restartCount"));
+    public (string Pod, int Restarts) Run => (Pod.Uid, Status.Restarts);
 
     /// <summary>Whether this is an init container that Consul waits for.</summary>
-    public bool BlocksStart => IsInit && HasLog && !Pod.Running && !Status.Is("ready") && !HasSucceeded;
-
-    private bool HasSucceeded => Status.Number("state", "terminated", "exitCode") is 0;
+    public bool BlocksStart =>
+        HasLog && !Pod.Running && Status is { IsInit: true, IsReady: false, End: not { Code: 0 } };
 
     public static IEnumerable<LogSource> FromPod(JsonElement pod)
     {
         ObservedPod observedPod = WorkloadReader.ParsePod(pod);
-        return from kind in (string[])["initContainer", "container"]
-            from name in pod.Items("spec", $"{kind}s").Select(static container => container.Text("name"))
-            let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == name)
-            select new LogSource(observedPod, name, kind != "container", status);
+        return from container in pod.Items("spec", "initContainers").Concat(pod.Items("spec", "containers"))
+            let name = container.Text("name")
+            select new LogSource(observedPod, name) { Status = ContainerStatus.Read(pod, name) };
     }
 
     /// <summary>

@@ -67,7 +67,7 @@ internal static class LogStreams
             ("tailLines", FormattableString.Invariant($"{maxLines}")),
         ];
         var lines = new List<(DateTimeOffset, string)>();
-        var source = new LogSource(pod, pod.Container, IsInit: false, Status: default);
+        var source = new LogSource(pod, pod.Container);
         await foreach (
             (DateTimeOffset time, string text) in ReadAsync(api, namespaceName, source, options, cancellationToken)
         )

@@ -45,7 +45,7 @@ internal static class KubernetesJson
         JsonElement ready = pod.Condition("Ready");
         return ready.Text("status") == "False"
             && ready.Text("reason").Length == 0
-            && pod.Items("status", "containerStatuses").All(static container => container.Is("ready"));
+            && ContainerStatus.ReadAll(pod).All(static container => container.IsInit || container.IsReady);
     }
 
     /// <summary>Returns the Pod template of a workload.</summary>

@@ -87,9 +87,7 @@ internal sealed partial class MeshPodReader
             return null;
         }
 
-        JsonElement status = pod.Items("status", "containerStatuses")
-            .Concat(pod.Items("status", "initContainerStatuses"))
-            .FirstOrDefault(container => container.Text("name") == client.Text("name"));
+        var status = ContainerStatus.Read(pod, client.Text("name"));
         string[] arguments = [.. client.Texts("args")];
         Dictionary<string, string> login = ReadLoginMetadata(client, arguments);
         string? gateway = login.GetValueOrDefault("gateway");
@@ -102,7 +100,7 @@ internal sealed partial class MeshPodReader
         }
 
         bool hasPodEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
-        bool hasJobEnded = workload.Kind == "Job" && status.Number("state", "terminated", "exitCode") is 0;
+        bool hasJobEnded = workload.Kind == "Job" && status.End is { Code: 0 };
         string? caPem = pod.Items("spec", "initContainers")
             .Select(static container => FindVariable(container, "CONSUL_CACERT_PEM"))
             .OfType<string>()
@@ -120,9 +118,9 @@ internal sealed partial class MeshPodReader
             Component = NamedPod.FromComponent(login.GetValueOrDefault("component")),
             HasNamelessToken = namesPod && login["pod"].EndsWith('/'),
             Service = pod.TextOrNull("metadata", "annotations", "consul.hashicorp.com/kubernetes-service"),
-            Started = status.Time("state", "running", "startedAt"),
-            Restarts = status.Count("restartCount"),
-            IsReady = status.Is("ready"),
+            Started = status.RunningSince,
+            Restarts = status.Restarts,
+            IsReady = status.IsReady,
             UnreadySince = ready.Text("status") == "True" ? null : ready.Time("lastTransitionTime") ?? item.Created(),
             Containers = role == MeshRole.ApiGateway ? [.. PodProblemReader.ParseContainers(pod)] : [],
             LacksNode = pod.Condition("PodScheduled").Text("status") == "False" || pod.IsOnLostNode(),

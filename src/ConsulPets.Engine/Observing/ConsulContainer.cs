@@ -79,12 +79,15 @@ internal static partial class ConsulContainer
     /// <summary>
     /// Returns the lowest memory limit that applies. During a resize, the status still has the previous one.
     /// </summary>
-    public static MemoryLimit? FindMemoryLimit(JsonElement pod, JsonElement container, JsonElement? status)
+    public static MemoryLimit? FindMemoryLimit(JsonElement pod, JsonElement container, ContainerStatus status)
     {
-        JsonElement?[] sources = [container, status, pod.Find("spec")];
-        long? lowestLimit = sources.Min(static source =>
-            Quantity.ParseBytes(source?.TextOrNull("resources", "limits", "memory"))
-        );
+        string?[] limits =
+        [
+            container.TextOrNull("resources", "limits", "memory"),
+            status.MemoryLimit,
+            pod.TextOrNull("spec", "resources", "limits", "memory"),
+        ];
+        long? lowestLimit = limits.Min(Quantity.ParseBytes);
         return lowestLimit is null ? null : MemoryLimit.FromEnvironment(lowestLimit.Value, ReadVariable);
 
         string ReadVariable(string name) =>

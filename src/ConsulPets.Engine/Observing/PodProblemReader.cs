@@ -18,15 +18,14 @@ internal static class PodProblemReader
         }
 
         // A sidecar is an init container that keeps running.
-        JsonElement[] initStatuses = [.. pod.Items("status", "initContainerStatuses")];
+        ContainerStatus[] statuses = ContainerStatus.ReadAll(pod);
+        ContainerStatus[] initStatuses = [.. statuses.Where(static status => status.IsInit)];
         int pendingIndex = Array.FindIndex(initStatuses, static status =>
-            status.Number("state", "terminated", "exitCode") is not 0 && !status.Is("ready")
+            status is { IsReady: false, End: not { Code: 0 } }
         );
         if (pendingIndex < 0)
         {
-            return pod.Items("status", "containerStatuses")
-                .Select(FindContainerProblem)
-                .FirstOrDefault(static problem => problem is not null);
+            return statuses.Except(initStatuses).Select(FindContainerProblem).OfType<PodProblem>().FirstOrDefault();
         }
 
         if (FindContainerProblem(initStatuses[pendingIndex]) is { Status: not "PodInitializing" } initProblem)
@@ -36,26 +35,19 @@ internal static class PodProblemReader
 
         return new PodProblem(
             Invariant($"Init:{pendingIndex}/{initStatuses.Length}"),
-            $"The init container '{initStatuses[pendingIndex].Text("name")}' has not finished."
+            $"The init container '{initStatuses[pendingIndex].Name}' has not finished."
         );
     }
 
     public static IEnumerable<ObservedContainer> ParseContainers(JsonElement pod)
     {
         DateTimeOffset podStarted = FindStartTime(pod);
-        string[] kinds = ["initContainer", "container"];
-        foreach (string kind in kinds)
-        {
-            foreach (JsonElement container in pod.Items("spec", $"{kind}s"))
+        return from container in pod.Items("spec", "initContainers").Concat(pod.Items("spec", "containers"))
+            let status = ContainerStatus.Read(pod, container.Text("name"))
+            select ParseContainer(container, status) with
             {
-                JsonElement status = pod.Items("status", $"{kind}Statuses")
-                    .FirstOrDefault(candidate => candidate.Text("name") == container.Text("name"));
-                yield return ParseContainer(container, status) with
-                {
-                    PodStarted = podStarted,
-                };
-            }
-        }
+                PodStarted = podStarted,
+            };
     }
 
     // The first condition exists since Kubernetes 1.29.
@@ -65,10 +57,9 @@ internal static class PodProblemReader
         return conditions.Max(type => pod.Condition(type).Time("lastTransitionTime")) ?? pod.Created() ?? default;
     }
 
-    private static ObservedContainer ParseContainer(JsonElement container, JsonElement status)
+    private static ObservedContainer ParseContainer(JsonElement container, ContainerStatus status)
     {
-        JsonElement? termination = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        ContainerTermination? end = ParseTermination(termination ?? default);
+        ContainerTermination? end = ParseTermination(status.LastEnd);
 
         // Parsing a quantity loads the client library, which would slow down the first command.
         long? memoryLimit = end is { IsOutOfMemory: true }
@@ -76,50 +67,44 @@ internal static class PodProblemReader
             : null;
         return new ObservedContainer(
             container.Text("name"),
-            status.Is("ready"),
-            status.Time("state", "running", "startedAt"),
-            status.Count("restartCount"),
+            status.IsReady,
+            status.RunningSince,
+            status.Restarts,
             memoryLimit,
             end
         );
     }
 
-    private static ContainerTermination? ParseTermination(JsonElement termination)
+    private static ContainerTermination? ParseTermination(ContainerEnd? end)
     {
-        if (termination.Time("finishedAt") is not { } finishedAt)
+        if (end?.Finished is not { } finishedAt)
         {
             return null;
         }
 
-        DateTimeOffset startedAt = termination.Time("startedAt") ?? finishedAt;
-        string reason = termination.Text("reason");
-        string? message = reason is "StartError" or "ContainerCannotRun" ? termination.TextOrNull("message") : null;
-        return new ContainerTermination(
-            termination.Count("exitCode"),
-            reason,
-            finishedAt,
-            finishedAt - startedAt,
-            message
-        );
+        TimeSpan runTime = finishedAt - (end.Started ?? finishedAt);
+        bool hasStartError = end is { Reason: "StartError" or "ContainerCannotRun", Message.Length: > 0 };
+        return new ContainerTermination(end.Code, end.Reason, finishedAt, runTime, hasStartError ? end.Message : null);
     }
 
-    private static PodProblem? FindContainerProblem(JsonElement status)
+    private static PodProblem? FindContainerProblem(ContainerStatus status)
     {
-        JsonElement? termination = status.Find("state", "terminated");
-        if ((termination ?? status.Find("state", "waiting")) is not { } state)
+        if (status is { End: null, IsWaiting: false })
         {
             return null;
         }
 
-        string history = (termination ?? status.Find("lastState", "terminated")) is { } exit
-            ? Invariant($"exited with code {exit.Count("exitCode")} ({exit.TextOrNull("reason") ?? "Error"})")
+        string history = status.LastEnd is { } exit
+            ? Invariant($"exited with code {exit.Code} ({GetReason(exit)})")
             : "has not started";
+        if (status.End is { } end)
+        {
+            return new(GetReason(end), $"The container '{status.Name}' {history}.");
+        }
 
-        // The message of an ended container can be the end of its log, which can contain secrets.
-        string detail = termination is null && state.TextOrNull("message") is { } message ? $": {message}" : ".";
-        return new(
-            state.TextOrNull("reason") ?? (termination is null ? "Waiting" : "Error"),
-            $"The container '{status.Text("name")}' {history}{detail}"
-        );
+        string detail = status.WaitingMessage is { } message ? $": {message}" : ".";
+        return new(status.WaitingReason ?? "Waiting", $"The container '{status.Name}' {history}{detail}");
+
+        static string GetReason(ContainerEnd end) => end.Reason.Length > 0 ? end.Reason : "Error";
     }
 }

@@ -132,10 +132,7 @@ internal static class WorkloadReader
     private static ObservedPod ParsePod(JsonElement pod, JsonElement container)
     {
         string containerName = container.Text("name");
-        JsonElement? status = pod.Items("status", "containerStatuses")
-            .Where(candidate => candidate.Text("name") == containerName)
-            .Select(static candidate => (JsonElement?)candidate)
-            .FirstOrDefault();
+        var status = ContainerStatus.Read(pod, containerName);
         bool isDeleting = pod.IsDeleting();
         (string phase, string? detail) = DescribePhase(pod, status, isDeleting);
         (string? dataFolder, string? dataClaim) = FindDataVolume(pod, container);
@@ -157,15 +154,15 @@ internal static class WorkloadReader
             Ready = !isDeleting && readyCondition.Text("status") == "True",
             ReadyChanged = readyCondition.Time("lastTransitionTime"),
             Containers = [.. PodProblemReader.ParseContainers(pod)],
-            Running = status?.Find("state", "running") is not null,
+            Running = status.IsRunning,
             Deleting = isDeleting,
             DeletionDue = pod.Time("metadata", "deletionTimestamp"),
             Finalizers = [.. pod.Texts("metadata", "finalizers")],
-            Restarts = status?.Count("restartCount") ?? 0,
+            Restarts = status.Restarts,
             LastExit = FindLastExit(status),
-            LastStopped = status?.Time("lastState", "terminated", "finishedAt"),
-            ContainerId = status?.Text("containerID") ?? string.Empty,
-            StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
+            LastStopped = status.PreviousEnd?.Finished,
+            ContainerId = status.Id,
+            StartedImage = $"{status.Image} {status.ImageId}",
             LastInPlaceRestart = OperationAnnotation.TryRead<InPlaceRestart>(
                 pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)
             ),
@@ -201,11 +198,7 @@ internal static class WorkloadReader
                     .Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName"))
                     .OfType<string>(),
             ],
-            Waiting =
-            [
-                .. ParseWaitingContainers(pod, "initContainerStatuses"),
-                .. ParseWaitingContainers(pod, "containerStatuses"),
-            ],
+            Waiting = [.. ParseWaitingContainers(pod)],
             ConsulPort = ports.Port,
             TlsPort = ports.Tls,
             Created = pod.Created() ?? DateTimeOffset.UtcNow,
@@ -315,29 +308,27 @@ internal static class WorkloadReader
     }
 
     // Returns the image of the specification, because the node can report another name in the status.
-    private static IEnumerable<ObservedWaiting> ParseWaitingContainers(JsonElement pod, string statusesField)
+    private static IEnumerable<ObservedWaiting> ParseWaitingContainers(JsonElement pod)
     {
-        string containersField = statusesField == "containerStatuses" ? "containers" : "initContainers";
-        foreach (JsonElement status in pod.Items("status", statusesField))
+        foreach (ContainerStatus status in ContainerStatus.ReadAll(pod))
         {
-            if (status.TextOrNull("state", "waiting", "reason") is not { } reason)
+            if (status.WaitingReason is not { } reason)
             {
                 continue;
             }
 
-            string name = status.Text("name");
-            string image = pod.Items("spec", containersField)
-                .Where(container => container.Text("name") == name)
+            string image = pod.Items("spec", status.IsInit ? "initContainers" : "containers")
+                .Where(container => container.Text("name") == status.Name)
                 .Select(static container => container.Text("image"))
-                .FirstOrDefault(status.Text("image"));
-            yield return new ObservedWaiting(name, image, reason, status.Text("state", "waiting", "message"));
+                .FirstOrDefault(status.Image);
+            yield return new ObservedWaiting(status.Name, image, reason, status.WaitingMessage ?? string.Empty);
         }
     }
 
     // Returns the reason why the container waits, which is more useful than the phase.
     private static (string DescribePhase, string? Detail) DescribePhase(
         JsonElement pod,
-        JsonElement? status,
+        ContainerStatus status,
         bool isDeleting
     )
     {
@@ -346,15 +337,15 @@ internal static class WorkloadReader
             return ("Terminating", null);
         }
 
-        if (status?.TextOrNull("state", "waiting", "reason") is { } waitingReason)
+        if (status.WaitingReason is { } waitingReason)
         {
             if (waitingReason is "ContainerCreating" or "PodInitializing")
             {
                 return (waitingReason, null);
             }
 
-            string message = status.Value.TextOrNull("state", "waiting", "message") ?? waitingReason;
-            long? exitCode = status.Value.Number("lastState", "terminated", "exitCode");
+            string message = status.WaitingMessage ?? waitingReason;
+            int? exitCode = status.PreviousEnd?.Code;
             string suffix = waitingReason == "CrashLoopBackOff" ? string.Empty : $", {message}";
             return (
                 waitingReason,
@@ -374,21 +365,16 @@ internal static class WorkloadReader
     }
 
     // While the container waits for its next run, the state contains only the reason.
-    private static ContainerExit? FindLastExit(JsonElement? status)
+    private static ContainerExit? FindLastExit(ContainerStatus status)
     {
-        JsonElement? termination = status?.Find("state", "terminated") ?? status?.Find("lastState", "terminated");
-        if (
-            termination?.Time("startedAt") is not { } startedAt
-            || termination.Value.Time("finishedAt") is not { } finishedAt
-        )
+        if (status.LastEnd is not { Started: { } startedAt, Finished: { } finishedAt } end)
         {
             return null;
         }
 
         TimeSpan runTime = finishedAt - startedAt;
-        DateTimeOffset? runningSince = status?.Find("state", "running")?.Time("startedAt");
-        bool hasOutlastedLastRun = runningSince is not null && DateTimeOffset.UtcNow - runningSince.Value > runTime;
-        return hasOutlastedLastRun ? null : new ContainerExit(termination.Value.Count("exitCode"), runTime);
+        bool hasOutlastedLastRun = status.RunningSince is { } start && DateTimeOffset.UtcNow - start > runTime;
+        return hasOutlastedLastRun ? null : new ContainerExit(end.Code, runTime);
     }
 
     private static bool HasObservedLatestGeneration(JsonElement workload)

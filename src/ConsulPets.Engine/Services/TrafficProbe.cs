@@ -55,17 +55,8 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
             .Where(static container => !Sidecars.IsProxy(container));
 
     // A proxy does not count, because a mesh does not redirect the connections of its user.
-    private static IEnumerable<JsonElement> GetRunningContainers(JsonElement pod)
-    {
-        HashSet<string> names =
-        [
-            .. pod.Items("status", "containerStatuses")
-                .Concat(pod.Items("status", "initContainerStatuses"))
-                .Where(static status => status.Find("state", "running") is not null)
-                .Select(static status => status.Text("name")),
-        ];
-        return GetApplicationContainers(pod).Where(container => names.Contains(container.Text("name")));
-    }
+    private static IEnumerable<JsonElement> GetRunningContainers(JsonElement pod) =>
+        GetApplicationContainers(pod).Where(container => ContainerStatus.Read(pod, container.Text("name")).IsRunning);
 
     private async Task<ObservedTraffic> ProbeServiceAsync(
         NamedPod? callerId,

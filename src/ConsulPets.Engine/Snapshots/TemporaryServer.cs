@@ -111,8 +111,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             return null;
         }
 
-        JsonElement status = GetConsulContainer(livePod.Items("status", "containerStatuses"));
-        if (status.Text("state", "terminated", "reason") != "OOMKilled")
+        if (ContainerStatus.Read(livePod, TemporaryServerPod.Container).End is not { IsOutOfMemory: true })
         {
             return null;
         }
@@ -201,22 +200,19 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             return "its Pod was deleted";
         }
 
-        JsonElement termination = GetConsulContainer(livePod.Items("status", "containerStatuses"))
-            .Find("state", "terminated")
-            ?? default;
-        if (termination.ValueKind == JsonValueKind.Object)
+        if (ContainerStatus.Read(livePod, TemporaryServerPod.Container).End is { } end)
         {
-            string[] log = termination
-                .Text("message")
-                .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            string[] log = end.Message.Split(
+                '\n',
+                StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+            );
             string? panicLine = Array.Find(log, static line => line.StartsWith(PanicPrefix, StringComparison.Ordinal));
             if (panicLine is not null)
             {
                 return panicLine[PanicPrefix.Length..];
             }
 
-            return log.LastOrDefault()
-                ?? FormattableString.Invariant($"it ended with code {termination.Count("exitCode")}");
+            return log.LastOrDefault() ?? FormattableString.Invariant($"it ended with code {end.Code}");
         }
 
         return livePod.Text("status", "phase") == "Failed"

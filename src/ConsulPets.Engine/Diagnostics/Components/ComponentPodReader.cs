@@ -54,12 +54,12 @@ internal sealed class ComponentPodReader(PetSetObservation set)
             addresses.Add(pod.Text("status", "hostIP"));
         }
 
-        JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(item => item.Text("name") == name);
+        ContainerStatus status = ContainerStatus.Read(pod, name);
         bool sharesPod = !detector.IsInRelease(pod) && pod.Items("spec", "containers").Count() > 1;
         return new AgentContainer(name, addresses)
         {
-            IsRunning = status.Find("state", "running") is not null,
-            IsReady = status.Is("ready"),
+            IsRunning = status.IsRunning,
+            IsReady = status.IsReady,
             Problem = stateReader.DescribeContainerProblem(pod, status),
             Kill = stateReader.FindKill(pod, status),
             Crash = stateReader.FindCrash(pod, name),

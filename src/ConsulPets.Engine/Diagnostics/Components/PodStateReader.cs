@@ -10,17 +10,16 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
     public PodState Read(JsonElement pod)
     {
-        (string? container, string? problem) = FindProblem(pod);
-        JsonElement[] statuses =
-        [
-            .. pod.Items("status", "initContainerStatuses"),
-            .. pod.Items("status", "containerStatuses"),
-        ];
-        string? unreadyContainer = statuses.FirstOrDefault(static status => !status.Is("ready")).TextOrNull("name");
+        ContainerStatus[] statuses = ContainerStatus.ReadAll(pod);
+        (string? container, string? problem) = FindProblem(pod, statuses);
+        string? unreadyContainer = statuses.FirstOrDefault(static status => !status.IsReady)?.Name;
         ContainerCrash? crash = FindCrash(pod);
         container ??= unreadyContainer ?? crash?.Container;
         container ??= pod.Items("spec", "containers").FirstOrDefault().Text("name");
-        JsonElement containerStatus = statuses.FirstOrDefault(status => status.Text("name") == container);
+        ContainerStatus containerStatus = statuses.FirstOrDefault(
+            status => status.Name == container,
+            ContainerStatus.Missing
+        );
         JsonElement ready = pod.Condition("Ready");
         bool isReady = ready.Text("status") == "True";
         MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
@@ -39,18 +38,16 @@ internal sealed class PodStateReader(DateTimeOffset now)
 
         DateTimeOffset since = PodHealth.FindStartOfState(
             ready.Time("lastTransitionTime") ?? pod.Created() ?? now,
-            containerStatus.Time("state", "running", "startedAt"),
-            containerStatus.Count("restartCount")
+            containerStatus.RunningSince,
+            containerStatus.Restarts
         );
         return new PodState(pod.Namespace(), pod.Name(), pod.Uid(), container)
         {
             Problem = problem,
             Kill = kills.FirstOrDefault(kill => kill.Container == container) ?? kills.FirstOrDefault(),
             Crash = crash,
-            HasRestarted = containerStatus.Find("state", "running") is not null && HasCrashed(pod, containerStatus),
-            HasStarted =
-                containerStatus.Find("state", "running") is not null
-                || FindTermination(containerStatus).ValueKind == JsonValueKind.Object,
+            HasRestarted = containerStatus.IsRunning && HasCrashed(pod, containerStatus),
+            HasStarted = containerStatus.IsRunning || containerStatus.LastEnd is not null,
             IsReady = isReady,
             IsUnschedulable = pod.Condition("PodScheduled").Text("status") == "False",
             IsOnUnreadyNode = isOnUnreadyNode,
@@ -69,10 +66,10 @@ internal sealed class PodStateReader(DateTimeOffset now)
         };
     }
 
-    /// <summary>Returns why a container other than an init container does not run.</summary>
-    public string? DescribeContainerProblem(JsonElement pod, JsonElement status) =>
-        FindContainerProblem(pod, status, blocksStart: false) is { } problem
-            ? $"its container '{status.Text("name")}' {problem}"
+    /// <summary>Returns why a container does not run.</summary>
+    public string? DescribeContainerProblem(JsonElement pod, ContainerStatus status, bool blocksStart = false) =>
+        FindContainerProblem(pod, status, blocksStart) is { } problem
+            ? $"its {(status.IsInit ? "init container" : "container")} '{status.Name}' {problem}"
             : null;
 
     /// <param name="container">Null for any container of the Pod.</param>
@@ -85,40 +82,35 @@ internal sealed class PodStateReader(DateTimeOffset now)
     }
 
     /// <summary>Returns the last end of a container if it was for lack of memory, and still matters.</summary>
-    public MemoryKill? FindKill(JsonElement pod, JsonElement status)
+    public MemoryKill? FindKill(JsonElement pod, ContainerStatus status)
     {
-        JsonElement termination = FindTermination(status);
-        if (termination.Text("reason") != "OOMKilled")
+        if (status.LastEnd is not { IsOutOfMemory: true } end)
         {
             return null;
         }
 
-        bool isRunning = status.Find("state", "running") is not null;
-        bool isCurrent = !status.Is("ready") && (!isRunning || HasEndedWithin(status, ContainerCauses.MaxBackOff));
-        if (!isCurrent && !HasEndedWithin(status, ContainerCauses.OomKillWindow))
+        bool isCurrent = !status.IsReady && (!status.IsRunning || HasEndedWithin(end, ContainerCauses.MaxBackOff));
+        if (!isCurrent && !HasEndedWithin(end, ContainerCauses.OomKillWindow))
         {
             return null;
         }
 
-        string name = status.Text("name");
         JsonElement container = pod.Items("spec", "containers")
             .Concat(pod.Items("spec", "initContainers"))
-            .FirstOrDefault(item => item.Text("name") == name);
+            .FirstOrDefault(item => item.Text("name") == status.Name);
         long? limit = Quantity.ParseBytes(container.TextOrNull("resources", "limits", "memory"));
-        return new MemoryKill(name, limit, isCurrent);
+        return new MemoryKill(status.Name, limit, isCurrent);
     }
 
-    private static bool FailsOnlyReadinessProbe(JsonElement pod, JsonElement[] statuses)
+    private static bool FailsOnlyReadinessProbe(JsonElement pod, ContainerStatus[] statuses)
     {
-        JsonElement[] unready = [.. statuses.Where(static status => !status.Is("ready"))];
+        ContainerStatus[] unready = [.. statuses.Where(static status => !status.IsReady)];
         return unready.Length > 0 && unready.All(IsStartedApplication);
 
-        // The field 'started' is false until the startup probe passes.
-        bool IsStartedApplication(JsonElement status) =>
-            status.Find("state", "running") is not null
-            && status.Find("started") is not { ValueKind: JsonValueKind.False }
-            && !Sidecars.IsProxy(status)
-            && !ComponentDetector.FindAgents(pod).Any(agent => agent.Text("name") == status.Text("name"));
+        bool IsStartedApplication(ContainerStatus status) =>
+            status is { IsRunning: true, WaitsForStartupProbe: false }
+            && !Sidecars.IsProxy(status.Name)
+            && !ComponentDetector.FindAgents(pod).Any(agent => agent.Text("name") == status.Name);
     }
 
     private static string DescribeReadiness(JsonElement pod, JsonElement ready)
@@ -135,15 +127,11 @@ internal sealed class PodStateReader(DateTimeOffset now)
         return $"its condition 'Ready' is {PlainText.Sanitize(ready.TextOrNull("status") ?? "missing")}{reason}";
     }
 
-    private static JsonElement FindTermination(JsonElement status) =>
-        status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default;
-
-    private bool HasEndedWithin(JsonElement status, TimeSpan window) =>
-        FindTermination(status).Time("finishedAt") is { } endTime && now - endTime < window;
+    private bool HasEndedWithin(ContainerEnd end, TimeSpan window) => end.Finished is { } time && now - time < window;
 
     // After one exit, a container that runs and is not ready is only starting.
-    private bool HasCrashed(JsonElement pod, JsonElement status) =>
-        FindCrash(pod, status.Text("name")) is { } crash && (status.Is("ready") || crash.Exits > 1);
+    private bool HasCrashed(JsonElement pod, ContainerStatus status) =>
+        FindCrash(pod, status.Name) is { } crash && (status.IsReady || crash.Exits > 1);
 
     private static WorkloadId GetOwner(JsonElement pod)
     {
@@ -159,7 +147,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
         return new WorkloadId(owner.TextOrNull("kind") ?? "Pod", pod.Namespace(), name);
     }
 
-    private (string? Container, string? Problem) FindProblem(JsonElement pod)
+    private (string? Container, string? Problem) FindProblem(JsonElement pod, ContainerStatus[] statuses)
     {
         JsonElement scheduledCondition = pod.Condition("PodScheduled");
         if (scheduledCondition.Text("status") == "False")
@@ -172,28 +160,20 @@ internal sealed class PodStateReader(DateTimeOffset now)
         }
 
         bool isPending = pod.Text("status", "phase") == "Pending";
-        foreach (JsonElement status in pod.Items("status", "initContainerStatuses"))
+        foreach (ContainerStatus status in statuses)
         {
-            if (FindContainerProblem(pod, status, blocksStart: isPending) is { } problem)
+            if (DescribeContainerProblem(pod, status, blocksStart: isPending && status.IsInit) is { } problem)
             {
-                return (status.Text("name"), $"its init container '{status.Text("name")}' {problem}");
-            }
-        }
-
-        foreach (JsonElement status in pod.Items("status", "containerStatuses"))
-        {
-            if (DescribeContainerProblem(pod, status) is { } problem)
-            {
-                return (status.Text("name"), problem);
+                return (status.Name, problem);
             }
         }
 
         return (null, null);
     }
 
-    private string? FindContainerProblem(JsonElement pod, JsonElement status, bool blocksStart)
+    private string? FindContainerProblem(JsonElement pod, ContainerStatus status, bool blocksStart)
     {
-        if (status.Is("ready"))
+        if (status.IsReady)
         {
             return null;
         }
@@ -203,17 +183,15 @@ internal sealed class PodStateReader(DateTimeOffset now)
             return $"{kill}";
         }
 
-        DateTimeOffset? startTime = status.Time("state", "running", "startedAt");
-        JsonElement termination = FindTermination(status);
-        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart || HasCrashed(pod, status)))
+        DateTimeOffset? startTime = status.RunningSince;
+        if (status.LastEnd is { Code: not 0 } end && (startTime is null || blocksStart || HasCrashed(pod, status)))
         {
-            return $"fails with exit code {termination.Count("exitCode")} ({termination.Text("reason")})";
+            return $"fails with exit code {end.Code} ({end.Reason})";
         }
 
-        string reason = status.Text("state", "waiting", "reason");
-        if (reason is not ("" or "PodInitializing" or "ContainerCreating"))
+        if (status.WaitingReason is not (null or "PodInitializing" or "ContainerCreating"))
         {
-            return $"waits with {reason}";
+            return $"waits with {status.WaitingReason}";
         }
 
         bool isOverdue = startTime is not null && now - startTime.Value > MaxInitDuration;

@@ -252,7 +252,7 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
         async Task<IReadOnlyList<LogLine>> ReadAsync(params (string, string?)[] options)
         {
             var lines = new List<(DateTimeOffset, string)>();
-            var source = new LogSource(pod, container.Name, false, default);
+            var source = new LogSource(pod, container.Name);
             await foreach (
                 (DateTimeOffset, string) line in LogStreams.ReadAsync(
                     cluster.Api,

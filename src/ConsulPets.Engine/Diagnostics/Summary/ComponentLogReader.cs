@@ -29,19 +29,17 @@ internal sealed class ComponentLogReader(EvidenceStore store)
 
     private IEnumerable<Task<ComponentLog>> ReadRuns(InstalledPod pod, JsonElement container)
     {
-        JsonElement status = pod.FindStatus(container);
-        bool isRunning = status.Find("state", "running") is not null;
-        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        bool hasFailed = end?.Count("exitCode") is not (null or 0);
-        bool isFinishedInit = !isRunning && !hasFailed && status.Is("ready");
-        if (isFinishedInit || (!isRunning && end is null))
+        ContainerStatus status = pod.FindStatus(container);
+        bool hasFailed = status.LastEnd is { Code: not 0 };
+        bool isFinishedInit = !status.IsRunning && !hasFailed && status.IsReady;
+        if (isFinishedInit || status is { IsRunning: false, LastEnd: null })
         {
             yield break;
         }
 
         if (!pod.IsConsul(container))
         {
-            if (!status.Is("ready"))
+            if (!status.IsReady)
             {
                 string part = $"Log of '{container.Text("name")}' in {pod.State.Name}";
                 store.AddUnread(part, "The container can run other programs than Consul.");
@@ -51,8 +49,8 @@ internal sealed class ComponentLogReader(EvidenceStore store)
         }
 
         // For a container that waits for its next start, the node returns the run that has ended.
-        yield return ReadRunAsync(pod, container, isPrevious: false, hasFailed: hasFailed && !isRunning);
-        if (isRunning && end is not null)
+        yield return ReadRunAsync(pod, container, isPrevious: false, hasFailed: hasFailed && !status.IsRunning);
+        if (status is { IsRunning: true, LastEnd: not null })
         {
             yield return ReadRunAsync(pod, container, isPrevious: true, hasFailed);
         }
@@ -68,7 +66,7 @@ internal sealed class ComponentLogReader(EvidenceStore store)
     {
         string name = container.Text("name");
         string part = $"Log of '{name}' in {pod.State.Name}";
-        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name, IsInit: false, Status: default);
+        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name);
         var newestLines = new List<(DateTimeOffset Time, string Text)>();
         var olderLines = new List<(DateTimeOffset Time, string Text)>();
         await store.TryPartAsync(part, async token =>

@@ -52,10 +52,7 @@ internal sealed partial class InstalledPod
     public bool IsConsul(JsonElement container) =>
         IsAgent(container) || IsProxy(container) || Runs(container, ControlPlanePattern());
 
-    public JsonElement FindStatus(JsonElement container) =>
-        Json.Items("status", "initContainerStatuses")
-            .Concat(Json.Items("status", "containerStatuses"))
-            .FirstOrDefault(status => status.Text("name") == container.Text("name"));
+    public ContainerStatus FindStatus(JsonElement container) => ContainerStatus.Read(Json, container.Text("name"));
 
     // The injector adds its sidecar without a command.
     private static bool Runs(JsonElement container, Regex program)

@@ -26,7 +26,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
 
     private string CreateLabel()
     {
-        int restarts = pod.Containers.Sum(container => pod.FindStatus(container).Count("restartCount"));
+        int restarts = pod.Containers.Sum(container => pod.FindStatus(container).Restarts);
         string?[] parts =
         [
             pod.State.Node,
@@ -119,7 +119,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     private IEnumerable<PodFact> ReadContainer(JsonElement container)
     {
         string name = container.Text("name");
-        JsonElement status = pod.FindStatus(container);
+        ContainerStatus status = pod.FindStatus(container);
         if (IsFinishedInit(container))
         {
             yield break;
@@ -145,11 +145,7 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         foreach (string probe in Probes)
         {
             string text = DescribeProbe(container.Find($"{probe}Probe") ?? default, pod.IsConsul(container));
-            yield return new PodFact(
-                $"{name} {probe} probe",
-                text,
-                IsDetail: status.Is("ready") && probe != "readiness"
-            );
+            yield return new PodFact($"{name} {probe} probe", text, IsDetail: status.IsReady && probe != "readiness");
         }
 
         IEnumerable<string> variables = container.Items("env").Select(static variable => variable.Text("name"));
@@ -172,26 +168,24 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
         }
     }
 
-    private bool IsFinishedInit(JsonElement container) =>
-        pod.FindStatus(container) is var status && status.Is("ready") && status.Find("state", "terminated") is not null;
+    private bool IsFinishedInit(JsonElement container) => pod.FindStatus(container) is { IsReady: true, End: not null };
 
     // Returns null for a container that has no status yet, or has been ready since its first start.
     private string? DescribeState(JsonElement container)
     {
-        JsonElement status = pod.FindStatus(container);
-        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        if (status.ValueKind == JsonValueKind.Undefined || (status.Is("ready") && end is null))
+        ContainerStatus status = pod.FindStatus(container);
+        if (status == ContainerStatus.Missing || status is { IsReady: true, LastEnd: null })
         {
             return null;
         }
 
-        string state = status.TextOrNull("state", "waiting", "reason") ?? "ended";
-        if (status.Find("state", "running") is not null)
+        string state = status.WaitingReason ?? "ended";
+        if (status.IsRunning)
         {
-            state = status.Is("ready") ? "ready" : "running unready";
+            state = status.IsReady ? "ready" : "running unready";
         }
 
-        string? exit = end is { } run ? $" (last exit: {run.Count("exitCode")} {run.Text("reason")})" : null;
+        string? exit = status.LastEnd is { } end ? $" (last exit: {end.Code} {end.Reason})" : null;
         return $"'{container.Text("name")}' {state}{exit}";
     }
 
