@@ -23,9 +23,7 @@ internal static class StateProjection
             ?.Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
             .MinBy(static certificate => certificate.NotAfter);
         ConsulPetState[] servers = CreateServerStates(observation);
-
-        // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
-        int stoppedVoters = (observation.Consul?.Quorum?.HealthyVoters ?? 0) - Voters.FindCounting(observation).Length;
+        RaftQuorum? quorum = Voters.GetQuorum(observation);
         return new ConsulPetSetState
         {
             Name = set.Name,
@@ -37,8 +35,8 @@ internal static class StateProjection
             Message = ToPrintable(set.Message),
             Leader = set.Leader is null ? null : ToPrintable(set.Leader),
             Voters = set.Voters,
-            HealthyVoters = set.HealthyVoters - stoppedVoters,
-            FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stoppedVoters, 0) : null,
+            HealthyVoters = quorum?.HealthyVoters,
+            FailureTolerance = set.FailureTolerance is null ? null : Math.Max(quorum!.Tolerance, 0),
             Operation = set.Operation is null ? null : ToPrintable(set.Operation),
             WaitingFor =
                 set.Operation is not null && DescribeWait(observation) is { } reason ? ToPrintable(reason) : null,

@@ -67,7 +67,7 @@ public sealed record ConsulQuorumTest : ClusterObject
 
         var matcher = new ServerMatcher(observation);
         HashSet<string> healthyIds = [.. Observing.Voters.FindCounting(observation).Select(static voter => voter.Id)];
-        var quorumBefore = new RaftQuorum(observation.Consul!.Quorum!.Voters, healthyIds.Count);
+        RaftQuorum quorumBefore = Observing.Voters.GetQuorum(observation)!;
         var reasons = new List<string> { quorumBefore.Summary };
         var stoppedIds = new HashSet<string>(StringComparer.Ordinal);
         foreach (string server in servers.Distinct(StringComparer.OrdinalIgnoreCase))

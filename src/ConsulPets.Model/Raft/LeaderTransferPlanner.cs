@@ -60,9 +60,10 @@ internal static class LeaderTransferPlanner
             return Refuse(RefuseOldServer(oldServer, leaderName, set));
         }
 
-        if (consul.Quorum is not { HasQuorum: true } quorum)
+        RaftQuorum? quorum = Voters.GetQuorum(observation);
+        if (quorum is not { HasQuorum: true })
         {
-            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", consul.Quorum));
+            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", quorum));
         }
 
         var dataCheck = new SuccessorDataCheck(observation, data ?? new());

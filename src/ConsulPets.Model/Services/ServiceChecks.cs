@@ -141,7 +141,7 @@ internal static class ServiceChecks
     private static CheckVerdict CheckServers(PetSetObservation set)
     {
         string detail = $"{set.Workload.FullName} has a leader.";
-        if (set.Consul!.Quorum is not { } quorum)
+        if (Voters.GetQuorum(set) is not { } quorum)
         {
             return CheckVerdict.Skipped($"{detail} The health of its voters was not read. That needs operator:read.");
         }

@@ -146,7 +146,7 @@ internal static class ConsulChecks
             return CheckVerdict.Failed($"The first election has not taken place. {progress}.", subject.SuggestWait());
         }
 
-        string reason = consul.Quorum is { HasQuorum: false } quorum
+        string reason = Voters.GetQuorum(observation) is { HasQuorum: false } quorum
             ? $"Quorum is lost: {quorum.Summary}"
             : "The servers have not elected a leader yet.";
         return CheckVerdict.Failed(
@@ -158,7 +158,7 @@ internal static class ConsulChecks
     // The checks 'Voters' and 'Pods' suggest the command.
     public static CheckVerdict CheckQuorum(CheckSubject subject)
     {
-        RaftQuorum? quorum = subject.Observation.Consul?.Quorum;
+        RaftQuorum? quorum = Voters.GetQuorum(subject.Observation);
         if (
             subject.Observation.Consul is { HasLeader: false, FilteredByAcls: false }
             && quorum is { HasQuorum: false, Voters: > 0 }
@@ -180,6 +180,7 @@ internal static class ConsulChecks
             return ReportUnknownHealth(subject);
         }
 
+        string? source = quorum == subject.Observation.Consul.Quorum ? "According to Autopilot, " : null;
         return quorum!.Tolerance switch
         {
             > 0 => CheckVerdict.Passed($"{quorum.Summary} {quorum.Tolerance} can fail."),
@@ -187,7 +188,7 @@ internal static class ConsulChecks
             // A leader that loses the contact to its majority steps down. Autopilot also counts a server that is only
             // slow as unhealthy.
             < 0 => CheckVerdict.Failed(
-                $"According to Autopilot, {quorum.Summary} There is still a leader, but writes can be slow or fail.",
+                $"{source}{quorum.Summary} There is still a leader, but writes can be slow or fail.",
                 subject.SuggestWait()
             ),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(

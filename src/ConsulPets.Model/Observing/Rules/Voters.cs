@@ -8,6 +8,10 @@ internal static class Voters
 
     private static readonly TimeSpan StatusDelay = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns the quorum of the voters that count. Null if the Raft configuration is unknown.</summary>
+    public static RaftQuorum? GetQuorum(PetSetObservation set) =>
+        set.Consul?.Quorum is { } reported ? reported with { HealthyVoters = FindCounting(set).Length } : null;
+
     /// <summary>
     /// Returns the voters that every source reports as working. Kubernetes and gossip notice a failure some seconds
     /// before Autopilot does.

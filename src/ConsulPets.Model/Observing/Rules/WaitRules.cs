@@ -263,7 +263,7 @@ internal static class WaitRules
 
     private static string DescribeUnmetCondition(WaitCondition condition, PetSetObservation observation)
     {
-        RaftQuorum? quorum = observation.Consul?.Quorum;
+        RaftQuorum? quorum = Voters.GetQuorum(observation);
         string leaderProblem = DescribeLeaderProblem(observation);
         if (condition == WaitCondition.Leader || leaderProblem.Length > 0)
         {
