@@ -26,7 +26,7 @@ internal sealed class BootstrapStopper(ClusterConnection cluster, ObservedWorklo
     )
     {
         List<string> names = [.. stoppedServers];
-        foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" }))
+        foreach (ObservedPod pod in set.Pods.Where(static pod => pod.IsInCrashLoop))
         {
             if (await cluster.ReadOptionalAsync(token => IsBlindAsync(pod, MaxBackOff, token), cancellationToken))
             {

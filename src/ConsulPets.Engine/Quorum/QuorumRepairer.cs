@@ -319,7 +319,7 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         CancellationToken cancellationToken
     )
     {
-        bool hasCrashingServer = set.Pods.Any(static pod => pod.Phase == "CrashLoopBackOff");
+        bool hasCrashingServer = set.Pods.Any(static pod => pod.IsInCrashLoop);
         if (isStarted || !hasCrashingServer || set.Consul is { HasLeader: true })
         {
             return [];

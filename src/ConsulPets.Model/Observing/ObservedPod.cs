@@ -2,6 +2,9 @@ namespace ConsulPets.Observing;
 
 internal sealed record ObservedPod
 {
+    // After a run of this length, the kubelet starts a container again without a delay.
+    private static readonly TimeSpan BackOffResetTime = TimeSpan.FromMinutes(10);
+
     public required string Name { get; init; }
 
     /// <summary>A replaced Pod has the same name, but another UID.</summary>
@@ -168,14 +171,25 @@ internal sealed record ObservedPod
     public DateTimeOffset? ReadyChanged { get; init; }
 
     /// <summary>Returns whether a container fails by itself. A restart in place ends Consul once.</summary>
-    public bool IsFailing(ObservedContainer container, DateTimeOffset now)
+    public bool IsFailing(ObservedContainer container, DateTimeOffset now) =>
+        container.IsFailing(now) && !(container.Name == Container && IsRestartRequested);
+
+    /// <summary>
+    /// Whether the Consul container keeps crashing, and waits for its next start. During that delay, the kubelet can
+    /// report the container as terminated instead of waiting.
+    /// </summary>
+    public bool IsInCrashLoop
     {
-        bool isRequestedRestart =
-            container.Name == Container
-            && LastInPlaceRestart is not null
-            && Restarts <= LastInPlaceRestart.Restarts + 1;
-        return container.IsFailing(now) && !isRequestedRestart;
+        get
+        {
+            ContainerTermination? end = Containers.FirstOrDefault(container => container.Name == Container)?.End;
+            bool hasCrashedAgain = Restarts > 0 && end is { Code: not 0 } && end.RunTime < BackOffResetTime;
+            bool isStillTerminated = Phase == "Running" && hasCrashedAgain && !IsRestartRequested;
+            return !Running && (Phase == "CrashLoopBackOff" || isStillTerminated);
+        }
     }
+
+    private bool IsRestartRequested => LastInPlaceRestart is not null && Restarts <= LastInPlaceRestart.Restarts + 1;
 
     /// <summary>Containers that have not started, including init containers.</summary>
     public IReadOnlyList<ObservedWaiting> Waiting { get; init; } = [];

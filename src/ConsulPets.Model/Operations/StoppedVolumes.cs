@@ -126,8 +126,7 @@ internal static class StoppedVolumes
     {
         if (decision.Kind == OperationDecisionKind.Wait)
         {
-            bool isInCrashLoop = pod is { Running: false, Phase: "CrashLoopBackOff" };
-            return IsRefusingOldData(pod) || (isInCrashLoop && !pod.WasSignaledRecently(view.Set.ObservedAt));
+            return IsRefusingOldData(pod) || (pod.IsInCrashLoop && !pod.WasSignaledRecently(view.Set.ObservedAt));
         }
 
         bool isDeletedNext = decision.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name;

@@ -67,7 +67,7 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
             string[] crashingPods =
             [
                 .. observation
-                    .Set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" })
+                    .Set.Pods.Where(static pod => pod.IsInCrashLoop)
                     .Select(static pod => pod.Name)
                     .Except(observation.ServersWithOtherFault),
             ];

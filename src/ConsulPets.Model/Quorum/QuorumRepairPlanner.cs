@@ -294,7 +294,7 @@ internal static class QuorumRepairPlanner
 
     // The repaired server needs its file when it restarts.
     private static bool IsCrashing(ObservedPod pod, QuorumRepairObservation observation) =>
-        pod is { Running: false, Phase: "CrashLoopBackOff" }
+        pod.IsInCrashLoop
         && pod.Name != observation.RecoveryServer
         && !observation.UnblockedServers.Contains(pod.Name)
         && !observation.Set.LostServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase);

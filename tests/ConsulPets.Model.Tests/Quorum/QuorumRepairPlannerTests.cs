@@ -444,6 +444,34 @@ public class QuorumRepairPlannerTests
         Assert.NotNull(Decide(set, "consul-1").WaitReason);
     }
 
+    // The kubelet can report a container as terminated while it delays the next start.
+    [Theory]
+    [InlineData(1, 3, 2, true)]
+    [InlineData(0, 3, 2, false)]
+    [InlineData(1, 0, 2, false)]
+    [InlineData(1, 3, 3600, false)]
+    public void Server_that_is_still_terminated_is_checked_if_it_keeps_crashing(
+        int exitCode,
+        int restarts,
+        int runSeconds,
+        bool isChecked
+    )
+    {
+        var end = new ContainerTermination(exitCode, "Error", Given.Now, TimeSpan.FromSeconds(runSeconds));
+        PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]))
+            .Pod("consul-1", pod =>
+                pod with
+                {
+                    Running = false,
+                    Phase = "Running",
+                    Restarts = restarts,
+                    Containers = [new(pod.Container, false, null, restarts, null, end)],
+                }
+            );
+
+        Assert.Equal(isChecked, Decide(set) is { Step: QuorumRepairStep.MovePeersFile, Target: "consul-1" });
+    }
+
     [Theory]
     [InlineData("panic: log not found", false)]
     [InlineData("==> Failed to start Raft: recovery failed to parse peers.json: unexpected EOF", true)]
