@@ -343,13 +343,25 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         return new StringContent(options.ToJsonString(), Encoding.UTF8, "application/json");
     }
 
-    private async Task<HttpResponseMessage> SendAsync(
+    private Task<HttpResponseMessage> SendAsync(
         HttpMethod method,
         string path,
         HttpContent? content,
         CancellationToken cancellationToken,
         int retries = ThrottledRetries,
         bool onlyMetadata = false
+    ) =>
+        ApiWait.MarkIfCanceledAsync(
+            SendWithRetriesAsync(method, path, content, retries, onlyMetadata, cancellationToken)
+        );
+
+    private async Task<HttpResponseMessage> SendWithRetriesAsync(
+        HttpMethod method,
+        string path,
+        HttpContent? content,
+        int retries,
+        bool onlyMetadata,
+        CancellationToken cancellationToken
     )
     {
         using var request = new HttpRequestMessage(method, path) { Content = content, Version = HttpVersion.Version20 };
@@ -430,7 +442,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         using Stream stream = await response.Content.ReadAsStreamAsync(cancellationToken);
         try
         {
-            return await parse(stream, cancellationToken);
+            return await ApiWait.MarkIfCanceledAsync(parse(stream, cancellationToken));
         }
         catch (JsonException exception)
         {

@@ -64,9 +64,15 @@ internal static class TolerantRead
         {
             return PetSetObserver.ToFailure(exception);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            return new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.");
+            return ApiWait.IsMarked(exception)
+                ? new ObservedFailure(
+                    ErrorId.ClusterUnreachable,
+                    "The Kubernetes API did not respond in time.",
+                    "Retry."
+                )
+                : new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.");
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException or TimeoutException)
         {

@@ -118,7 +118,7 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
     }
 
     private static async Task<JsonElement> GetWorkloadAsync(EvidenceStore store, CancellationToken token) =>
-        (await store.GetAsync(Workload).WaitAsync(token)).Json;
+        (await ApiWait.MarkIfCanceledAsync(store.GetAsync(Workload).WaitAsync(token))).Json;
 
     private async Task<ObservedBootstrap> ReadBootstrapAsync(CancellationToken token)
     {
