@@ -64,9 +64,15 @@ internal static class TolerantRead
         {
             return PetSetObserver.ToFailure(exception);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            return new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.");
+            return ApiWait.IsMarked(exception)
+                ? new ObservedFailure(
+                    ErrorId.ClusterUnreachable,
+                    "The Kubernetes API did not respond in time.",
+                    "Retry."
+                )
+                : new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.");
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException or TimeoutException)
         {
@@ -74,6 +80,7 @@ internal static class TolerantRead
         }
     }
 
-    private static Result<T> ToResult<T>(T? value)
+    /// <summary>Returns a value as a result. Null does not apply.</summary>
+    public static Result<T> ToResult<T>(T? value)
         where T : class => value is null ? new(ObservedFailure.NotApplicable) : new(value);
 }

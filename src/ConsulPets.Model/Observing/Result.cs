@@ -16,6 +16,9 @@ internal sealed record Result<T>
     /// <summary>Why the read has failed. Null if there is a value, or if there was nothing to read.</summary>
     public ObservedFailure? Failure => reason is { IsNotApplicable: false } ? reason : null;
 
+    /// <summary>False if there was nothing to read.</summary>
+    public bool IsApplicable => reason is not { IsNotApplicable: true };
+
     /// <summary>Returns true with the value, or false with the reason why there is none.</summary>
     public bool TryGet([NotNullWhen(true)] out T? value, [NotNullWhen(false)] out ObservedFailure? failure)
     {
@@ -26,6 +29,10 @@ internal sealed record Result<T>
 
     /// <summary>Returns null if there is no value. A check can use it to explain a fault, but never to pass.</summary>
     public T? IfRead() => content;
+
+    /// <summary>Returns the converted value, or the same reason why there is none.</summary>
+    public Result<TResult> Select<TResult>(Func<T, TResult> convert)
+        where TResult : class => content is null ? new(reason!) : new(convert(content));
 
     /// <summary>Returns whether there is a value that meets a condition. False does not prove the opposite.</summary>
     public bool Shows(Func<T, bool> condition) => content is not null && condition(content);

@@ -31,7 +31,7 @@ internal static class ServiceChecks
         Add(ServiceCheckName.Registration, ServiceRegistrationCheck.Run);
         Add(ServiceCheckName.Health, ServiceHealthCheck.Run);
         Add(ServiceCheckName.Discovery, static view => view.DnsName?.CheckTag(view) ?? ServiceDiscoveryCheck.Run(view));
-        if (results.Access is not null)
+        if (results.Evidence.Find(ServiceEvidence.Access) is not null)
         {
             Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));
             Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));
@@ -73,8 +73,8 @@ internal static class ServiceChecks
     {
         CheckVerdict? verdict = failure.ErrorId switch
         {
-            ErrorId.ServerLacksMemory => CheckVerdict.Unknown(Describe(failure, set)),
-            ErrorId.InvalidArgument => CheckVerdict.Failed(Describe(failure, set), null),
+            ErrorId.ServerLacksMemory => CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)),
+            ErrorId.InvalidArgument => CheckVerdict.Failed(CheckEvidence.Describe(failure, set), null),
             _ => null,
         };
         return verdict is null ? null : CreateResult(ServiceCheckName.Registration, verdict, set);
@@ -106,11 +106,6 @@ internal static class ServiceChecks
             },
             set
         );
-
-    public static string Describe(ObservedFailure failure, PetSetObservation set) =>
-        failure.ErrorId == ErrorId.KubernetesForbidden
-            ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
-            : $"{failure.Message} {failure.Advice.Format(set.Workload.Scope)}";
 
     /// <summary>Returns the start of a text on one line.</summary>
     public static string Quote(string text)
@@ -146,7 +141,7 @@ internal static class ServiceChecks
     private static CheckVerdict CheckServers(PetSetObservation set)
     {
         string detail = $"{set.Workload.FullName} has a leader.";
-        if (set.Consul!.Quorum is not { } quorum)
+        if (Voters.GetQuorum(set) is not { } quorum)
         {
             return CheckVerdict.Skipped($"{detail} The health of its voters was not read. That needs operator:read.");
         }

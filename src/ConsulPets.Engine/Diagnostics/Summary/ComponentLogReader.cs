@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed record ComponentLog(InstalledPod Pod, JsonElement Container, bool IsPrevious, ContainerLines Content);
 
 /// <summary>Reads the logs of Consul's own containers, and no others.</summary>
-internal sealed class ComponentLogReader(PageReads reads)
+internal sealed class ComponentLogReader(EvidenceStore store)
 {
     private const int MaxTailLines = 5000;
     private const int MaxBytes = 4 << 20;
@@ -29,30 +29,28 @@ internal sealed class ComponentLogReader(PageReads reads)
 
     private IEnumerable<Task<ComponentLog>> ReadRuns(InstalledPod pod, JsonElement container)
     {
-        JsonElement status = pod.FindStatus(container);
-        bool isRunning = status.Find("state", "running") is not null;
-        JsonElement? end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
-        bool hasFailed = end?.Count("exitCode") is not (null or 0);
-        bool isFinishedInit = !isRunning && !hasFailed && status.Is("ready");
-        if (isFinishedInit || (!isRunning && end is null))
+        ContainerStatus status = pod.FindStatus(container);
+        bool hasFailed = status.LastEnd is { Code: not 0 };
+        bool isFinishedInit = !status.IsRunning && !hasFailed && status.IsReady;
+        if (isFinishedInit || status is { IsRunning: false, LastEnd: null })
         {
             yield break;
         }
 
         if (!pod.IsConsul(container))
         {
-            if (!status.Is("ready"))
+            if (!status.IsReady)
             {
                 string part = $"Log of '{container.Text("name")}' in {pod.State.Name}";
-                reads.AddUnread(part, "The container can run other programs than Consul.");
+                store.AddUnread(part, "The container can run other programs than Consul.");
             }
 
             yield break;
         }
 
         // For a container that waits for its next start, the node returns the run that has ended.
-        yield return ReadRunAsync(pod, container, isPrevious: false, hasFailed: hasFailed && !isRunning);
-        if (isRunning && end is not null)
+        yield return ReadRunAsync(pod, container, isPrevious: false, hasFailed: hasFailed && !status.IsRunning);
+        if (status is { IsRunning: true, LastEnd: not null })
         {
             yield return ReadRunAsync(pod, container, isPrevious: true, hasFailed);
         }
@@ -68,10 +66,10 @@ internal sealed class ComponentLogReader(PageReads reads)
     {
         string name = container.Text("name");
         string part = $"Log of '{name}' in {pod.State.Name}";
-        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name, IsInit: false, Status: default);
+        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name);
         var newestLines = new List<(DateTimeOffset Time, string Text)>();
         var olderLines = new List<(DateTimeOffset Time, string Text)>();
-        await reads.TryAsync(part, async token =>
+        await store.TryPartAsync(part, async token =>
         {
             await ReadLinesAsync(newestLines, ("tailLines", MaxTailLines), token);
             if (newestLines.Count >= MaxTailLines)
@@ -82,7 +80,7 @@ internal sealed class ComponentLogReader(PageReads reads)
 
         if (olderLines is [.., var lastLine] && lastLine.Time < newestLines[0].Time)
         {
-            reads.AddUnread(part, "Its middle is skipped, because it is too long.");
+            store.AddUnread(part, "Its middle is skipped, because it is too long.");
         }
 
         // The limit of bytes can end inside a secret, which no pattern then recognizes.
@@ -111,7 +109,7 @@ internal sealed class ComponentLogReader(PageReads reads)
                 ("previous", isPrevious ? "true" : null),
             ];
             await foreach (
-                var line in LogStreams.ReadAsync(reads.Cluster.Api, pod.State.Namespace, source, options, token)
+                var line in LogStreams.ReadAsync(store.Cluster.Api, pod.State.Namespace, source, options, token)
             )
             {
                 target.Add(line);
