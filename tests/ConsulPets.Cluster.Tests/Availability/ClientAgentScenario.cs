@@ -10,13 +10,6 @@ public sealed class ClientAgentScenario
 {
     private const string Runbook = "connect-applications.md";
 
-    // The first block is in TokenScenario. All Secrets go to the namespace of the test.
-    private static readonly string[] Steps =
-    [
-        .. RunbookScenario
-            .Blocks(Runbook)[1..]
-            .Select(static block => Regex.Replace(block, @"-SecretNamespace \S+", "-SecretNamespace $$namespace")),
-    ];
     private static readonly string[] Locks = ["vault/core/lock", "service/postgres/leader"];
 
     [Scenario(
@@ -36,16 +29,16 @@ public sealed class ClientAgentScenario
         using var patroni = new Patroni();
         shell.Bootstrap("consul", "-Secure");
         var data = new UserData(ns);
-        shell.Ok(Steps[0]);
-        StartAgents(ns, shell, Examples("yaml")[2]);
+        shell.Ok(Step("agent token"));
+        StartAgents(ns, shell, Example("secured agents"));
         Assert.Equal("keyring", ns.Api.Run(Agents(ns)[0], "ls", "/consul/gossip"));
-        shell.Ok(Steps[3]);
-        vault.Start(WithAddress(ns, Examples("hcl")[0]), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
-        patroni.Start(WithAddress(ns, Examples("yaml")[3]), ns.Api.Secret("consul-patroni", "CONSUL_HTTP_TOKEN"));
+        shell.Ok(Step("application tokens"));
+        vault.Start(WithAddress(ns, Example("Vault")), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
+        patroni.Start(WithAddress(ns, Example("Patroni")), ns.Api.Secret("consul-patroni", "CONSUL_HTTP_TOKEN"));
         string[] holders = Holders(ns);
 
-        shell.Ok(Steps[4]);
-        string block = Examples("text")[0].Replace("10.96.0.53", $"{shell.One(Steps[5])}", StringComparison.Ordinal);
+        shell.Ok(Step("DNS token"));
+        string block = Example("Corefile").Replace("10.96.0.53", $"{shell.One(Step("DNS address"))}", StringComparison.Ordinal);
         Assert.Contains(
             shell.Servers()["consul-0"].Text("PodIP"),
             CoreDns.Resolve(block, "consul.service.consul", ns.Folder),
@@ -59,7 +52,7 @@ public sealed class ClientAgentScenario
             "Resize-ConsulPetSet consul 5",
             "Resize-ConsulPetSet consul 3",
             "Update-ConsulGossipKey consul",
-            Steps[2],
+            Step("rotate CA"),
             "Restart-ConsulPetSet consul",
         ];
         foreach (string change in changes)
@@ -85,12 +78,12 @@ public sealed class ClientAgentScenario
         using Shell shell = Open(ns);
         using var vault = new Vault();
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
-        shell.Ok(Steps[0]);
-        StartAgents(ns, shell, Examples("yaml")[2]);
-        shell.Ok(Steps[3]);
-        vault.Start(WithAddress(ns, Examples("hcl")[0]), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
+        shell.Ok(Step("agent token"));
+        StartAgents(ns, shell, Example("secured agents"));
+        shell.Ok(Step("application tokens"));
+        vault.Start(WithAddress(ns, Example("Vault")), ns.Api.Secret("consul-vault", "CONSUL_HTTP_TOKEN"));
 
-        shell.Ok(Steps[2]);
+        shell.Ok(Step("rotate CA"));
         shell.Ok("Update-ConsulManagementToken consul");
 
         Assert.True(vault.StayedActive, vault.Log);
@@ -106,8 +99,8 @@ public sealed class ClientAgentScenario
         using var vault = new Vault();
         shell.Bootstrap("consul", $"-Insecure {ShortTimers}");
         var data = new UserData(ns);
-        StartAgents(ns, shell, Examples("yaml")[1]);
-        vault.Start(WithAddress(ns, Examples("hcl")[0]));
+        StartAgents(ns, shell, Example("open agents"));
+        vault.Start(WithAddress(ns, Example("Vault")));
         shell.Ok("Restart-ConsulPetSet consul");
         Assert.True(vault.StayedActive, vault.Log);
 
@@ -123,12 +116,12 @@ public sealed class ClientAgentScenario
         using var ns = new TestNamespace(cluster, "keyring");
         using Shell shell = Open(ns);
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
-        shell.Ok(Steps[0]);
+        shell.Ok(Step("agent token"));
 
         // A set of version 0.5 lacks the entry.
         ns.Api.Patch("secrets", "consul-server-secrets", """{"data":{"gossip-keyring":null}}""");
         shell.Ok("Update-ConsulGossipKey consul");
-        StartAgents(ns, shell, Examples("yaml")[2]);
+        StartAgents(ns, shell, Example("secured agents"));
         List<string> done = [];
         while (!done.Contains("Finish"))
         {
@@ -152,11 +145,11 @@ public sealed class ClientAgentScenario
         using Shell shell = Open(ns);
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
         var data = new UserData(ns);
-        shell.Ok(Steps[0]);
+        shell.Ok(Step("agent token"));
         IssueCertificate(ns, "ca");
         const string Items = "[{ key: agent.crt, path: agent.crt }, { key: agent.key, path: agent.key }]";
         const string Own = "cert_file = \"/consul/config/agent.crt\", key_file = \"/consul/config/agent.key\", ca_file";
-        string manifest = Examples("yaml")[2]
+        string manifest = Example("secured agents")
             .Replace(
                 "sources: [",
                 "sources: [{ secret: { name: consul-agent, items: " + Items + " } }, ",
@@ -203,12 +196,11 @@ public sealed class ClientAgentScenario
         return shell;
     }
 
-    private static string[] Examples(string language) =>
-        [
-            .. File.ReadAllText(Repository.PathOf("docs", "runbooks", Runbook))
-                .Split($"```{language}\n")[1..]
-                .Select(static rest => rest.Split("```")[0]),
-        ];
+    // All Secrets go to the namespace of the test.
+    private static string Step(string name) =>
+        Regex.Replace(Example(name), @"-SecretNamespace \S+", "-SecretNamespace $$namespace");
+
+    private static string Example(string name) => RunbookScenario.Block(Runbook, name);
 
     // The applications run outside the cluster, where its DNS is not available.
     private static string WithAddress(TestNamespace ns, string settings) =>
@@ -223,9 +215,9 @@ public sealed class ClientAgentScenario
         string file = Path.Combine(ns.Folder, "agents.yaml");
         File.WriteAllText(
             file,
-            Examples("yaml")[0] + Regex.Replace(manifest, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage)
+            Example("agent Service") + Regex.Replace(manifest, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage)
         );
-        shell.Ok(Steps[1].Replace("agents.yaml", $"'{file}'", StringComparison.Ordinal));
+        shell.Ok(Step("start agents").Replace("agents.yaml", $"'{file}'", StringComparison.Ordinal));
     }
 
     private static string[] Agents(TestNamespace ns) =>

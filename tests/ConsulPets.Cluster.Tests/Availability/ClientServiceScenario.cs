@@ -213,7 +213,7 @@ public sealed class ClientServiceScenario
         shell.Bootstrap("consul", $"-Acl {ShortTimers}");
         string token = ns.CreateAclToken(
             "weak",
-            DocumentedPolicy(1)
+            DocumentedPolicy("operator")
                 .Replace("agent_prefix \"\" { policy = \"write\" }", "agent_prefix \"\" { policy = \"read\" }")
         );
 

@@ -18,21 +18,16 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
         ns.Api.PutKey("consul-0", "app/kept");
         var data = new UserData(ns);
         string node = NodeOf("consul-0");
-        string[] blocks =
-        [
-            .. Open(ns, shell)
-                .Select(block =>
-                    block.Replace("worker-1", node).Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'")
-                ),
-        ];
+        Dictionary<string, string> blocks = Open(ns, shell).ToDictionary(static block => block.Key, block =>
+            block.Value.Replace("worker-1", node).Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'"));
         Assert.Contains(
             "A drain is safe",
             shell
-                .Ok(blocks[0])
+                .Ok(blocks["before"])
                 .Output.Single(static check => check.Properties["Name"]?.Value is "Budget")
                 .Text("Detail")
         );
-        Array.ForEach([blocks[1], blocks[3], blocks[4]], block => shell.Ok(block));
+        Array.ForEach([blocks["probe"], blocks["during"], blocks["after"]], block => shell.Ok(block));
 
         // The pool is one node, and the volume of the first server to move is in another zone.
         string pinned = shell.LastFollower();
@@ -45,10 +40,10 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
             """.Replace("NODE", node, StringComparison.Ordinal)
         );
         using var pods = new PodWatch(ns, 3);
-        ErrorRecord error = Assert.Single(shell.Run($"{blocks[5].TrimEnd()} -TimeoutSeconds 40").Errors);
+        ErrorRecord error = Assert.Single(shell.Run($"{blocks["new pool"].TrimEnd()} -TimeoutSeconds 40").Errors);
         output.WriteLine($"{error.FullyQualifiedErrorId}: {error} {error.ErrorDetails?.RecommendedAction}");
         Assert.Matches($"{pinned}.*node affinity", $"{error}");
-        shell.Ok(blocks[6].Replace("consul-2", pinned, StringComparison.Ordinal));
+        shell.Ok(blocks["reset"].Replace("consul-2", pinned, StringComparison.Ordinal));
 
         pods.AssertNeverTwoDown();
         Assert.All(ns.Api.Names("pods"), server => Assert.Equal(node, NodeOf(server)));
@@ -60,15 +55,15 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
     }
 
     /// <summary>Prepares a session for the examples of the runbook, and returns them.</summary>
-    internal static string[] Open(TestNamespace ns, Shell shell)
+    internal static Dictionary<string, string> Open(TestNamespace ns, Shell shell)
     {
         shell.Set(
             "PSDefaultParameterValues",
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
-        string[] blocks = RunbookScenario.Blocks("node-upgrade.md");
-        Assert.Equal(7, blocks.Length);
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("node-upgrade.md");
+        Assert.Equal(7, blocks.Count);
         return blocks;
     }
 }

@@ -63,12 +63,8 @@ public sealed partial class ReadmeScenario
         );
     }
 
-    internal static string[] ReadBlock(string document, string name)
-    {
-        string text = File.ReadAllText(Repository.PathOf(document));
-        Match block = Block().Matches(text).Single(match => match.Groups["name"].Value == name);
-        return [.. block.Groups["command"].Captures.Select(static command => command.Value)];
-    }
+    internal static string[] ReadBlock(string document, string name) =>
+        Document.ReadBlock(document, name).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private static void SetDefaults(TestNamespace ns, Shell shell) =>
         shell.Set(
@@ -87,9 +83,6 @@ public sealed partial class ReadmeScenario
         );
 
     private static string MaskNames(string text) => Spaces().Replace(VaryingName().Replace(text, "*"), " ");
-
-    [GeneratedRegex(@"<!-- (?<name>.+) -->\n```\w+\n(?:(?<command>.+)\n+)+?```", RegexOptions.CultureInvariant)]
-    private static partial Regex Block();
 
     // A Pod, an address or a version, a namespace or a context.
     [GeneratedRegex(@"cattle-\w{5}|\d+(\.\d+){2,}\w*|(?<=(namespace|context) )'[^']+'", RegexOptions.CultureInvariant)]

@@ -19,10 +19,10 @@ public sealed class FederationScenario
             }
         );
         shell.Set("image", ns.Cluster.OtherConsulImage);
-        string[] blocks = RunbookScenario.Blocks("federation.md");
-        Assert.Equal(4, blocks.Length);
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("federation.md");
+        Assert.Equal(4, blocks.Count);
 
-        shell.Ok(blocks[0]);
+        shell.Ok(blocks["primary"]);
         Assert.Equal("Warning", Wan("east"));
         const string West =
             "New-ConsulPetSet west -Datacenter west -Secure -ServerConfig @{ primary_datacenter = 'east' }";
@@ -31,12 +31,12 @@ public sealed class FederationScenario
         AssertError("InvalidArgument", "New-ConsulPetSet west -PrimaryTokenSecret east-token");
         Assert.DoesNotContain("west-token", ns.Api.Names("secrets"));
 
-        shell.Ok(blocks[1]);
+        shell.Ok(blocks["secondary"]);
         string[] both = ["east True Connected east-0 1", "west False Connected west-0 1"];
         Assert.All((string[])["east", "west", string.Empty], set => Assert.Equal(both, Datacenters(set)));
         Assert.Equal("Passed", Wan("west"));
         ns.Consul("east-0", "kv", "put", "-datacenter=west", "story", "forwarded");
-        shell.Ok(blocks[1]);
+        shell.Ok(blocks["secondary"]);
         AssertError("CAIsShared", "Update-ConsulCA east -TrustOnly");
         AssertError("CAIsShared", "Update-ConsulCA west");
 
@@ -45,11 +45,11 @@ public sealed class FederationScenario
         string restored = shell.Show("$saved | Restore-ConsulSnapshot -PreviousPath $folder -SkipTest");
         Assert.Contains("has invalidated each local ACL token", restored, StringComparison.Ordinal);
 
-        shell.Ok(blocks[2]);
+        shell.Ok(blocks["update"]);
         Assert.Equal("forwarded", ns.Consul("west-0", "kv", "get", "story"));
         Wait.Until(() => Datacenters("east").SequenceEqual(both), "the datacenters do not reconnect");
 
-        shell.Ok(blocks[3]);
+        shell.Ok(blocks["remove"]);
         Assert.Equal("east True NotJoined east-0 1", Datacenters("east")[0]);
 
         string Wan(string set) => shell.One($"Test-ConsulPetSet {set} | Where-Object Name -eq Wan").Text("Result");

@@ -63,9 +63,10 @@ public sealed class FirstServersScenario(ITestOutputHelper output)
             kubectl config set-context --current --namespace {{ns.Name}}
             $PSDefaultParameterValues['New-ConsulPetSet:Image'] = '{{ns.Cluster.ConsulImage}}'
             """;
-        string[] blocks = RunbookScenario.Blocks("replace-set.md")[^2..];
-        output.WriteLine(UserScript.Run(ns, string.Join('\n', [defaults, .. blocks])));
-        string again = UserScript.Run(ns, $"try {{ {blocks[1]} }} catch {{ $_.Exception.Message }}");
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("replace-set.md");
+        string move = blocks["move deployment"];
+        output.WriteLine(UserScript.Run(ns, string.Join('\n', defaults, blocks["create pets"], move)));
+        string again = UserScript.Run(ns, $"try {{ {move} }} catch {{ $_.Exception.Message }}");
         Assert.Contains("move.snap exists", again, StringComparison.Ordinal);
 
         Wait.Until(() => ns.Api.Names("pods").Length == 3, "the old server does not stop");

@@ -19,34 +19,34 @@ public sealed class MoveScenario
             new DefaultParameterDictionary { ["Restore-ConsulSnapshot:SkipTest"] = true }
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{source.Folder}')");
-        string[] blocks = RunbookScenario.Blocks("move.md");
-        Assert.Equal(7, blocks.Length);
-        shell.Ok($"{blocks[0]}\n{Locate("$old", source)}\n{Locate("$new", target)}");
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("replace-set.md");
+        Assert.Equal(14, blocks.Count);
+        shell.Ok($"{blocks["locations"]}\n{Locate("$old", source)}\n{Locate("$new", target)}");
 
-        string create = blocks[1].Replace("fast", "expandable -Image $image", StringComparison.Ordinal);
+        string create = blocks["create"].Replace("fast", "expandable -Image $image", StringComparison.Ordinal);
         shell.Ok(create, ("image", target.Cluster.ConsulImage));
         shell.Ok(create);
         Assert.Equal(
             "expandable",
             target.Api.Get("persistentvolumeclaims", "data-consul-0").At("spec.storageClassName").GetString()
         );
-        Assert.Equal("True", shell.One(blocks[2]).Text("IsValid"));
-        Assert.Equal("The old servers still run.", shell.Run(blocks[5]).ErrorId);
+        Assert.Equal("True", shell.One(blocks["rehearse"]).Text("IsValid"));
+        Assert.Equal("The old servers still run.", shell.Run(blocks["delete"]).ErrorId);
 
         source.Consul("consul-0", "kv", "put", "story", "before");
-        shell.Ok(blocks[3]);
-        Assert.Equal("The new servers lack keys or tokens.", shell.Run(blocks[5]).ErrorId);
-        shell.Ok(blocks[4]);
+        shell.Ok(blocks["stop"]);
+        Assert.Equal("The new servers lack keys or tokens.", shell.Run(blocks["delete"]).ErrorId);
+        shell.Ok(blocks["restore"]);
         shell.AssertNoLoss(location: "@new");
         Assert.Equal("before", target.Consul("consul-0", "kv", "get", $"-token={token}", "story"));
         Assert.True(source.GossipKey("consul") == target.GossipKey("consul"));
         Assert.Equal(source.Api.Secret("consul-ca", "ca.crt"), target.Api.Secret("consul-ca", "ca.crt"));
 
         target.Consul("consul-0", "kv", "put", "story", "after");
-        shell.Ok(blocks[6]);
+        shell.Ok(blocks["go back"]);
         Assert.Equal("after", source.Consul("consul-0", "kv", "get", $"-token={token}", "story"));
 
-        shell.Ok($"Resume-ConsulPetSet consul @new\n{blocks[3]}\n{blocks[5]}");
+        shell.Ok($"Resume-ConsulPetSet consul @new\n{blocks["stop"]}\n{blocks["delete"]}");
         Assert.Empty(source.Api.Names("persistentvolumeclaims"));
         data.AssertOnEveryServer(target);
 

@@ -43,9 +43,9 @@ public sealed class HealthyInstallationScenario(ITestOutputHelper output)
                 ["New-ConsulPetSet:Image"] = ns.Cluster.ConsulImage,
             }
         );
-        string[] runbook = RunbookScenario.Blocks("federation.md");
-        shell.Ok(runbook[0]);
-        shell.Ok(runbook[1]);
+        Dictionary<string, string> runbook = RunbookScenario.NamedBlocks("federation.md");
+        shell.Ok(runbook["primary"]);
+        shell.Ok(runbook["secondary"]);
         shell.Ok("New-ConsulPetSet peer -Datacenter peer -Insecure -Replicas 1 -Wait");
 
         // A server gets its certificate for peers some seconds after the first election.

@@ -2,7 +2,7 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The PowerShell examples of docs/runbooks/gitops.md, in their order.</summary>
+/// <summary>The names of the PowerShell examples in docs/runbooks/gitops.md.</summary>
 internal enum GitOpsStep
 {
     StopOnErrors,
@@ -25,7 +25,7 @@ internal enum GitOpsStep
 /// </summary>
 internal sealed class GitOpsRunbook : IDisposable
 {
-    private readonly string[] blocks = RunbookScenario.Blocks("gitops.md");
+    private readonly Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("gitops.md");
     private readonly Shell shell;
     private readonly Kubectl kubectl;
     private readonly string controllerNamespace;
@@ -33,7 +33,7 @@ internal sealed class GitOpsRunbook : IDisposable
 
     public GitOpsRunbook(TestNamespace ns, Shell shell, string controllerNamespace)
     {
-        Assert.Equal(Enum.GetValues<GitOpsStep>().Length, blocks.Length);
+        Assert.Equal(Enum.GetValues<GitOpsStep>().Length, blocks.Count);
         this.shell = shell;
         this.controllerNamespace = controllerNamespace;
         kubectl = new Kubectl(ns);
@@ -75,7 +75,7 @@ internal sealed class GitOpsRunbook : IDisposable
 
     public ShellResult Follow(GitOpsStep step) =>
         shell.Ok(
-            (blocks[(int)GitOpsStep.StopOnErrors] + blocks[(int)step])
+            (blocks[nameof(GitOpsStep.StopOnErrors)] + blocks[step.ToString()])
                 .Replace("--namespace argocd", $"--namespace {controllerNamespace}", StringComparison.Ordinal)
                 .Replace("--namespace flux-system", $"--namespace {controllerNamespace}", StringComparison.Ordinal)
                 .Replace("consulpets-applications", App, StringComparison.Ordinal)

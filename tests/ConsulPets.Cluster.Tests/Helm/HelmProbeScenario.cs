@@ -24,7 +24,7 @@ public sealed class HelmProbeScenario
             Upgrade("server.updatePartition=99,server.extraVolumes[0].name=recovery");
         }
 
-        string block = NodeUpgradeScenario.Open(ns, shell)[2];
+        string block = NodeUpgradeScenario.Open(ns, shell)["chart probe"];
         string[] before = Problems();
         Assert.Contains("Before each drain", Budget(), StringComparison.Ordinal);
 

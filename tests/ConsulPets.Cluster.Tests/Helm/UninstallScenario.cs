@@ -10,15 +10,15 @@ public sealed class UninstallScenario(ITestOutputHelper output)
           "metadata": { "name": "db" }, "spec": { "protocol": "http" } }
         """;
 
-    private static readonly string[] Blocks = RunbookScenario.Blocks("uninstall.md");
+    private static readonly Dictionary<string, string> Blocks = RunbookScenario.NamedBlocks("uninstall.md");
 
-    private static string DeleteResources => Blocks[0];
+    private static string DeleteResources => Blocks["resources"];
 
-    private static string Uninstall => Blocks[1];
+    private static string Uninstall => Blocks["uninstall"];
 
-    private static string DeleteData => Blocks[2];
+    private static string DeleteData => Blocks["data"];
 
-    private static string RemoveFinalizers => Blocks[3];
+    private static string RemoveFinalizers => Blocks["finalizers"];
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
     public void Next_installation_is_empty_after_all_steps(ClusterKind cluster)

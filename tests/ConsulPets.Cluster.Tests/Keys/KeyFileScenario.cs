@@ -374,7 +374,7 @@ public sealed class KeyFileScenario
     [Scenario(ClusterKind.Sandbox)]
     public void Settings_in_the_manual_have_the_values_in_their_comments(ClusterKind cluster)
     {
-        string yaml = File.ReadAllText(Repository.PathOf("docs", "keys.md")).Split("```yaml")[1].Split("```")[0];
+        string yaml = Document.ReadBlock("docs/keys.md", "settings");
         using var ns = new TestNamespace(cluster, "key-settings");
         using Shell shell = Start(ns, yaml);
 

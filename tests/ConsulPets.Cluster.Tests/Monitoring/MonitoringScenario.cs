@@ -19,7 +19,7 @@ public sealed class MonitoringScenario
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
-        shell.Ok(Step(0).Replace("'1m'", "'15s'", StringComparison.Ordinal));
+        shell.Ok(Step("metrics").Replace("'1m'", "'15s'", StringComparison.Ordinal));
         string token = CreateToken(ns, shell, "consul");
         Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "kv/a", token));
         prometheus.Start(
@@ -63,7 +63,7 @@ public sealed class MonitoringScenario
         using Shell shell = Open(ns);
         using var prometheus = new Prometheus();
         shell.Bootstrap("consul", $"-Insecure -Replicas 1 {ShortTimers}");
-        shell.Ok(Step(0));
+        shell.Ok(Step("metrics"));
         prometheus.Start(ns, null);
         prometheus.WaitForServers("consul-0");
         WaitUntilQuiet(prometheus);
@@ -123,7 +123,7 @@ public sealed class MonitoringScenario
                 "pet_set",
             ],
             static text =>
-                Assert.All(Prometheus.Examples[1..], example =>
+                Assert.All([Prometheus.Job, Prometheus.PodMonitor], example =>
                     Assert.Contains(text, example, StringComparison.Ordinal)
                 )
         );
@@ -138,12 +138,12 @@ public sealed class MonitoringScenario
         return shell;
     }
 
-    private static string Step(int number) => RunbookScenario.Blocks("monitoring.md")[number];
+    private static string Step(string name) => RunbookScenario.NamedBlocks("monitoring.md")[name];
 
     private static string CreateToken(TestNamespace ns, Shell shell, string set)
     {
         shell.Ok(
-            Step(1)
+            Step("token")
                 .Replace("-SecretNamespace consul", $"-SecretNamespace {ns.Name}", StringComparison.Ordinal)
                 .Replace(" consul ", $" {set} ", StringComparison.Ordinal)
         );

@@ -26,20 +26,17 @@ internal sealed partial class Prometheus : IDisposable
 
     public static string Alerts { get; } = Repository.PathOf("module", "monitoring", "alerts.yaml");
 
-    /// <summary>The YAML examples of the runbook: the values of the chart, the job, and the PodMonitor.</summary>
-    public static string[] Examples =>
-        [
-            .. YamlBlock()
-                .Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", "monitoring.md")))
-                .Select(static block => block.Groups[1].Value),
-        ];
+    /// <summary>The scrape job of the runbook.</summary>
+    public static string Job => RunbookScenario.Block("monitoring.md", "job");
+
+    public static string PodMonitor => RunbookScenario.Block("monitoring.md", "PodMonitor");
 
     public static string Promtool(params string[] arguments) => AdminProgram.Start(Programs[1], arguments);
 
     /// <param name="credentials">Null for an open set.</param>
     public void Start(TestNamespace ns, (string CA, string Token)? credentials)
     {
-        string job = Examples[1]
+        string job = Job
             .Replace("/etc/consul", folder, StringComparison.Ordinal)
             .Replace("15s", "2s", StringComparison.Ordinal)
             .Replace(
@@ -104,9 +101,6 @@ internal sealed partial class Prometheus : IDisposable
         JsonSerializer.Deserialize<JsonElement>(
             client.GetStringAsync(new Uri($"http://127.0.0.1:{port}/api/v1/{path}")).GetAwaiter().GetResult()
         );
-
-    [GeneratedRegex("```yaml\\n([\\s\\S]*?)```", RegexOptions.CultureInvariant)]
-    private static partial Regex YamlBlock();
 
     [GeneratedRegex(
         " +(scheme|tls_config|authorization): .*\\n",

@@ -20,11 +20,11 @@ public sealed class ReplaceSetScenario
             new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
         );
         shell.Bootstrap("blue", isSecured ? "-Secure" : "-Insecure");
-        string[] blocks = RunbookScenario.Blocks("replace-set.md");
-        Assert.Equal(7, blocks.Length);
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("replace-set.md");
+        Assert.Equal(14, blocks.Count);
         using var writer = new SteadyWriter(ns, "green-0", "green-1", "green-2", "blue-0", "blue-1", "blue-2");
 
-        shell.Ok(blocks[isSecured ? 1 : 0]);
+        shell.Ok(blocks[isSecured ? "add secured" : "add open"]);
         Assert.Contains(
             "'green' join only through 'blue'",
             shell.Show("Remove-ConsulPetSet blue -WhatIf"),
@@ -39,7 +39,7 @@ public sealed class ReplaceSetScenario
             Assert.Equal(ns.GossipKey("blue"), ns.GossipKey("green"));
         }
 
-        Array.ForEach(blocks[2..5], block => shell.Ok(block));
+        Array.ForEach(["join", "stop blue", "delete blue"], name => shell.Ok(blocks[name]));
         Assert.DoesNotContain(
             ns.Api.Names("statefulsets", "services", "secrets", "persistentvolumeclaims"),
             static name => name.Contains("blue", StringComparison.Ordinal)

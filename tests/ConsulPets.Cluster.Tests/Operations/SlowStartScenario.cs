@@ -132,7 +132,7 @@ public sealed class SlowColdStartScenario
             "token",
             new System.Net.NetworkCredential(
                 null,
-                ns.CreateAclToken("without-snapshots", DocumentedPolicy(1))
+                ns.CreateAclToken("without-snapshots", DocumentedPolicy("operator"))
             ).SecurePassword
         );
         using var slow = new SlowStart(ns);

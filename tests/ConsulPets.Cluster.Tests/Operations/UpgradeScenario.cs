@@ -28,10 +28,10 @@ public sealed class UpgradeScenario
             }
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
-        string[] blocks = RunbookScenario.Blocks("upgrade.md");
-        Assert.Equal(7, blocks.Length);
+        Dictionary<string, string> blocks = RunbookScenario.NamedBlocks("upgrade.md");
+        Assert.Equal(7, blocks.Count);
 
-        shell.Ok(blocks[0]);
+        shell.Ok(blocks["check"]);
         Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul -Image $new").ErrorId);
         shell.Set("new", to);
         Assert.Matches(
@@ -40,10 +40,10 @@ public sealed class UpgradeScenario
         );
         Assert.Matches(
             "Steps: Passed.*Configuration: Passed.*Data: Passed.* 2 keys .*Log: Passed.*Rollback: Warning",
-            string.Join(' ', shell.Ok(blocks[1]).Output)
+            string.Join(' ', shell.Ok(blocks["try"]).Output)
         );
 
-        shell.Ok(blocks[2]);
+        shell.Ok(blocks["canary"]);
         Assert.Equal(2, Versions().Length);
         Assert.Equal(
             "PetSetIsUpdating",
@@ -55,11 +55,11 @@ public sealed class UpgradeScenario
                 .Ok("Get-ConsulRevision consul | ForEach-Object { $_.Servers.Count }")
                 .Output.Select(static count => (int)count.BaseObject)
         );
-        shell.Ok(blocks[3]);
+        shell.Ok(blocks["undo"]);
         string old = Assert.Single(Versions());
         Assert.Matches($@"save a snapshot[\s\S]*image {from} -> {to}", shell.Show("Undo-ConsulPetSet consul -WhatIf"));
 
-        shell.Ok(blocks[4]);
+        shell.Ok(blocks["others"]);
         ns.Consul("consul-0", "kv", "put", "story", "after");
         Wait.Until(
             () => shell.Run("Undo-ConsulPetSet consul -WhatIf").Errors.Count > 0,
@@ -82,8 +82,8 @@ public sealed class UpgradeScenario
         Assert.Contains("FederationState, terminating-gateway", refused.Errors[0].ToString(), StringComparison.Ordinal);
         Assert.False(ns.HasOperation());
 
-        Assert.Equal("Passed", shell.Ok($"function Read-Host {{ $image }}\n{blocks[5]}").Output[0].Text("Result"));
-        shell.Ok(blocks[6]);
+        Assert.Equal("Passed", shell.Ok($"function Read-Host {{ $image }}\n{blocks["test old"]}").Output[0].Text("Result"));
+        shell.Ok(blocks["start old"]);
         Assert.Equal([old], Versions());
         Assert.Equal("before", ns.Consul("consul-0", "kv", "get", "story"));
         Assert.True(key == ns.GossipKey("consul"));

@@ -11,11 +11,11 @@ public sealed class DocumentedPolicyScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "policies");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure {ShortTimers}");
-        string reader = ns.CreateAclToken("reader", DocumentedPolicy(0));
+        string reader = ns.CreateAclToken("reader", DocumentedPolicy("reader"));
         string[] others =
         [
-            ns.CreateAclToken("operator", DocumentedPolicy(1)),
-            ns.CreateAclToken("auditor", DocumentedPolicy(0) + "acl = \"read\""),
+            ns.CreateAclToken("operator", DocumentedPolicy("operator")),
+            ns.CreateAclToken("auditor", DocumentedPolicy("reader") + "acl = \"read\""),
         ];
         shell.WaitUntilStable();
 

@@ -22,7 +22,7 @@ public sealed class TokenScenario
         shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:Namespace"] = ns.Name });
         shell.Bootstrap("consul", OneServer);
         shell.Ok("Set-ConsulKey shop/color blue @kube; Set-ConsulKey shopping/card 4111 @kube");
-        string command = RunbookScenario.Blocks("connect-applications.md")[0].Trim();
+        string command = RunbookScenario.Block("connect-applications.md", "access").Trim();
         string printed = shell.Show(
             $"{command.Replace("Namespace shop", $"Namespace {shop.Name}", StringComparison.Ordinal)} @kube"
         );

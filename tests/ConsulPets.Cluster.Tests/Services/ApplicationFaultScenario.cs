@@ -122,8 +122,8 @@ public sealed class ApplicationFaultScenario(ITestOutputHelper output)
 
     private static string ReadAgentManifests(TestNamespace ns)
     {
-        string runbook = File.ReadAllText(Repository.PathOf("docs", "runbooks", "connect-applications.md"));
-        string manifests = string.Concat(runbook.Split("```yaml\n")[1..3].Select(static rest => rest.Split("```")[0]));
+        const string Runbook = "connect-applications.md";
+        string manifests = RunbookScenario.Block(Runbook, "agent Service") + RunbookScenario.Block(Runbook, "open agents");
         return Regex.Replace(manifests, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage);
     }
 

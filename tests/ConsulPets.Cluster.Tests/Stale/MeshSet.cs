@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
@@ -8,7 +7,7 @@ namespace ConsulPets.Cluster.Tests;
 /// One server with ACLs, the entries that consul-k8s would write to it, and an operator with the role and the policy
 /// for a cleanup.
 /// </summary>
-public sealed partial class MeshSet : IDisposable
+public sealed class MeshSet : IDisposable
 {
     private const string Server = "consul-0";
 
@@ -32,11 +31,7 @@ public sealed partial class MeshSet : IDisposable
     }
 
     /// <summary>The policy for the removal, from the documentation.</summary>
-    public static string Policy { get; } =
-        PolicyBlock()
-            .Match(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md")))
-            .Groups[1]
-            .Value;
+    public static string Policy { get; } = ScenarioSteps.DocumentedPolicy("cleaner");
 
     public TestNamespace Namespace { get; }
 
@@ -292,9 +287,4 @@ public sealed partial class MeshSet : IDisposable
         return secret;
     }
 
-    [GeneratedRegex(
-        "To remove what dead Pods leave.*?```hcl\n(.*?)```",
-        RegexOptions.Singleline | RegexOptions.CultureInvariant
-    )]
-    private static partial Regex PolicyBlock();
 }
