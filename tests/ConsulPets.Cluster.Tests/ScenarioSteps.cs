@@ -261,7 +261,8 @@ public static class ScenarioSteps
     }
 
     /// <summary>Returns the rules of an ACL policy in about_ConsulPets_Connections.md, by its name.</summary>
-    public static string DocumentedPolicy(string name) => Document.ReadBlock("docs/about_ConsulPets_Connections.md", name);
+    public static string DocumentedPolicy(string name) =>
+        Document.ReadBlock("docs/about_ConsulPets_Connections.md", name);
 
     /// <summary>Creates an ACL token with its own policy, and returns its secret.</summary>
     public static string CreateAclToken(this TestNamespace ns, string name, string rules)

@@ -38,7 +38,8 @@ public sealed class ClientAgentScenario
         string[] holders = Holders(ns);
 
         shell.Ok(Step("DNS token"));
-        string block = Example("Corefile").Replace("10.96.0.53", $"{shell.One(Step("DNS address"))}", StringComparison.Ordinal);
+        string block = Example("Corefile")
+            .Replace("10.96.0.53", $"{shell.One(Step("DNS address"))}", StringComparison.Ordinal);
         Assert.Contains(
             shell.Servers()["consul-0"].Text("PodIP"),
             CoreDns.Resolve(block, "consul.service.consul", ns.Folder),

@@ -18,8 +18,14 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
         ns.Api.PutKey("consul-0", "app/kept");
         var data = new UserData(ns);
         string node = NodeOf("consul-0");
-        Dictionary<string, string> blocks = Open(ns, shell).ToDictionary(static block => block.Key, block =>
-            block.Value.Replace("worker-1", node).Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'"));
+        Dictionary<string, string> blocks = Open(ns, shell)
+            .ToDictionary(
+                static block => block.Key,
+                block =>
+                    block
+                        .Value.Replace("worker-1", node)
+                        .Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'")
+            );
         Assert.Contains(
             "A drain is safe",
             shell

@@ -35,7 +35,9 @@ public sealed partial class RunbookScenario
         shell.Ok(setup + blocks["schedule"]);
         ns.Consul("consul-0", "kv", "put", "story", "changed");
         ns.Consul("consul-0", "kv", "delete", "app/payment/config");
-        Array.ForEach(["check", "test", "save", "preview keys", "restore keys"], name => shell.Ok(setup + blocks[name]));
+        Array.ForEach(["check", "test", "save", "preview keys", "restore keys"], name =>
+            shell.Ok(setup + blocks[name])
+        );
         Assert.Equal("saved", ns.Consul("consul-0", "kv", "get", "app/payment/config"));
         Assert.Equal("changed", ns.Consul("consul-0", "kv", "get", "story"));
 

@@ -14,7 +14,7 @@ public sealed partial class ReadmeScenario
         using var ns = new TestNamespace(cluster, "readme");
         using Shell shell = ns.OperatorShell();
         SetDefaults(ns, shell);
-        string[] quickStart = ReadBlock("README.md", "quick start");
+        string[] quickStart = [.. ReadBlock("README.md", "quick start"), .. ReadBlock("README.md", "first change")];
         Assert.Equal(4, quickStart.Length);
         shell.Ok(quickStart[0]);
         var data = new UserData(ns);

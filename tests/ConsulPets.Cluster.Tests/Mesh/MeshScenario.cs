@@ -77,7 +77,9 @@ public sealed class MeshScenario(ITestOutputHelper output)
     {
         string[] example =
         [
-            .. File.ReadLines(Repository.PathOf("docs", "cmdlets", "Update-ConsulCA.md"))
+            .. RunbookScenario
+                .Block("certificates.md", "chart")
+                .Split('\n')
                 .SkipWhile(static line => line != $"{Rotate} -TrustOnly")
                 .TakeWhile(static line => line != Rotate)
                 .Select(line => line.Replace("shop", mesh.Apps, StringComparison.Ordinal)),

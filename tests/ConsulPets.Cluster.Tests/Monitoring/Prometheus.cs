@@ -36,8 +36,7 @@ internal sealed partial class Prometheus : IDisposable
     /// <param name="credentials">Null for an open set.</param>
     public void Start(TestNamespace ns, (string CA, string Token)? credentials)
     {
-        string job = Job
-            .Replace("/etc/consul", folder, StringComparison.Ordinal)
+        string job = Job.Replace("/etc/consul", folder, StringComparison.Ordinal)
             .Replace("15s", "2s", StringComparison.Ordinal)
             .Replace(
                 "names: [consul] }",

@@ -82,7 +82,10 @@ public sealed class UpgradeScenario
         Assert.Contains("FederationState, terminating-gateway", refused.Errors[0].ToString(), StringComparison.Ordinal);
         Assert.False(ns.HasOperation());
 
-        Assert.Equal("Passed", shell.Ok($"function Read-Host {{ $image }}\n{blocks["test old"]}").Output[0].Text("Result"));
+        Assert.Equal(
+            "Passed",
+            shell.Ok($"function Read-Host {{ $image }}\n{blocks["test old"]}").Output[0].Text("Result")
+        );
         shell.Ok(blocks["start old"]);
         Assert.Equal([old], Versions());
         Assert.Equal("before", ns.Consul("consul-0", "kv", "get", "story"));

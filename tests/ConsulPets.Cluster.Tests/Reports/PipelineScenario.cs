@@ -30,6 +30,9 @@ public sealed partial class PipelineScenario
 
         // The cleanup has an example only for GitHub.
         Assert.Equal(steps - 1, ReadExamples(Azure).Length);
+
+        Assert.All(Enum.GetValues<Step>(), static step => FindExample(GitHub, step));
+        Assert.All(Enum.GetValues<Step>().Except([Step.CleanUp]), static step => FindExample(Azure, step));
     }
 
     [SandboxFact]
@@ -134,7 +137,7 @@ public sealed partial class PipelineScenario
     [Trait(Tier.Trait, Tier.Quick)]
     public void Keys_are_imported_with_the_reader_role_and_a_token(string system)
     {
-        Example import = ReadExamples(system)[(int)Step.ImportKeys];
+        Example import = FindExample(system, Step.ImportKeys);
 
         Assert.Equal(("reader", "SHOP_WRITER_TOKEN"), (import.Role, import.TokenSecret));
     }
@@ -189,7 +192,7 @@ public sealed partial class PipelineScenario
         params (string Name, string Value)[] variables
     )
     {
-        Example example = ReadExamples(system)[(int)step];
+        Example example = FindExample(system, step);
         if (example.TokenSecret.Length > 0)
         {
             variables = [.. variables, ("CONSUL_HTTP_TOKEN", secrets.GetToken(example.TokenSecret))];
@@ -215,7 +218,7 @@ public sealed partial class PipelineScenario
             ("SNAPSHOTS", ns.Folder),
             .. variables,
         ];
-        string script = ReadExamples(system)[(int)step].Script;
+        string script = FindExample(system, step).Script;
         JobStep result = await JobStep.RunAsync(system, ns.Folder, script, environment);
         Assert.True(result.ExitCode == 0, $"{script}\n{result.Errors}{result.Output}");
         Assert.True(system != Azure || result.Errors.Length == 0, $"{script}\n{result.Errors}");
@@ -228,7 +231,23 @@ public sealed partial class PipelineScenario
     private static int CountServers(Shell shell, string image) =>
         shell.Servers().Values.Count(server => server.Text("Image") == image);
 
-    // Returns the examples in the order of Step.
+    private static Example FindExample(string system, Step step)
+    {
+        (string file, string name) = step switch
+        {
+            Step.CheckBeforeDeployment => ("deploy.yml", "Check Consul"),
+            Step.CompareKeys => ("keys.yml", "Compare the keys"),
+            Step.ImportKeys => ("keys.yml", "Import the keys"),
+            Step.RemoveReports => ("nightly.yml", "Remove earlier reports"),
+            Step.NightlyCheck => ("nightly.yml", "Check Consul"),
+            Step.UpdateFirstServer => ("upgrade.yml", "Update the first server"),
+            Step.UpdateOtherServers => ("upgrade.yml", "Update the other servers"),
+            Step.CleanUp => ("pipelines.md", "Clean up Consul"),
+            _ => throw new ArgumentOutOfRangeException(nameof(step)),
+        };
+        return ReadExamples(system).Single(example => example.File == file && example.Name == name);
+    }
+
     private static Example[] ReadExamples(string system)
     {
         string key = system == GitHub ? "run" : "pwsh";
@@ -243,18 +262,20 @@ public sealed partial class PipelineScenario
             let text = File.ReadAllText(file)
             from script in Script().Matches(text)
             where script.Groups["key"].Value == key
-            select ParseExample(text, script),
+            select ParseExample(Path.GetFileName(file), text, script),
         ];
     }
 
-    private static Example ParseExample(string file, Match script)
+    private static Example ParseExample(string fileName, string file, Match script)
     {
         string before = file[..script.Index];
         string after = file[(script.Index + script.Length)..];
 
-        // The variables of a step follow the script in Azure DevOps, and precede it on GitHub.
+        // The name and the variables of a step follow the script in Azure DevOps, and precede it on GitHub.
         string variables = script.Groups["key"].Value == "pwsh" ? after.Split("- ")[0] : before.Split("- ")[^1];
         return new Example(
+            fileName,
+            StepName().Match(variables).Groups["name"].Value,
             string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value)),
             LastRole().Match(before).Groups["role"].Value.ToLowerInvariant(),
             TokenSecret().Match(variables).Groups["name"].Value
@@ -270,6 +291,9 @@ public sealed partial class PipelineScenario
     [GeneratedRegex(@"CONSUL_HTTP_TOKEN: [^A-Z]*(?<name>\w+)", RegexOptions.CultureInvariant)]
     private static partial Regex TokenSecret();
 
+    [GeneratedRegex("(name|displayName): (?<name>.+)", RegexOptions.CultureInvariant)]
+    private static partial Regex StepName();
+
     // A YAML block, or a single line.
     [GeneratedRegex(
         @" (?<key>run|pwsh): (\|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+|(?<line>.+))",
@@ -278,5 +302,5 @@ public sealed partial class PipelineScenario
     private static partial Regex Script();
 
     /// <param name="TokenSecret">The name of the secret with the Consul token. Empty if the step has none.</param>
-    private sealed record Example(string Script, string Role, string TokenSecret);
+    private sealed record Example(string File, string Name, string Script, string Role, string TokenSecret);
 }

@@ -123,7 +123,8 @@ public sealed class ApplicationFaultScenario(ITestOutputHelper output)
     private static string ReadAgentManifests(TestNamespace ns)
     {
         const string Runbook = "connect-applications.md";
-        string manifests = RunbookScenario.Block(Runbook, "agent Service") + RunbookScenario.Block(Runbook, "open agents");
+        string manifests =
+            RunbookScenario.Block(Runbook, "agent Service") + RunbookScenario.Block(Runbook, "open agents");
         return Regex.Replace(manifests, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage);
     }
 

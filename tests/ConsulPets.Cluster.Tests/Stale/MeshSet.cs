@@ -286,5 +286,4 @@ public sealed class MeshSet : IDisposable
         );
         return secret;
     }
-
 }

@@ -23,6 +23,7 @@ public sealed partial class DocumentTests
                 "tests/released/README.md",
                 ".github/RELEASING.md",
                 "src/ConsulPets/README.md",
+                "src/ConsulPets.Engine/README.md",
                 "src/ConsulPets.Model/README.md",
                 "src/ConsulPets.Model/Diagnostics/README.md",
                 "src/ConsulPets.Model/Operations/README.md",
@@ -123,6 +124,61 @@ public sealed partial class DocumentTests
             static release =>
                 Assert.True(release.Length <= 9_000, $"{release.Split('\n')[0]} has {release.Length} characters")
         );
+    }
+
+    [Fact]
+    public void Releases_begin_with_at_most_five_highlights()
+    {
+        IEnumerable<string> releases = File.ReadAllText(Repository.PathOf("CHANGELOG.md"))
+            .Split("\n## ")[1..]
+            .TakeWhile(static release => !release.StartsWith("[0.10.0]", StringComparison.Ordinal))
+            .Where(static release => release.Contains("\n### ", StringComparison.Ordinal));
+
+        Assert.NotEmpty(releases);
+        Assert.All(releases, static release =>
+        {
+            string firstSection = release.Split("\n### ")[1];
+            Assert.StartsWith("Highlights\n", firstSection, StringComparison.Ordinal);
+            Assert.InRange(firstSection.Split("\n- ").Length - 1, 1, 5);
+        });
+    }
+
+    [Fact]
+    public void Table_of_labels_and_annotations_has_the_names_in_the_code()
+    {
+        // The module only reads these names, which early versions have written.
+        string[] retiredNames = ["authority", "certificate-turning"];
+        IEnumerable<string> names =
+            from file in Directory.EnumerateFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories)
+            from name in LabelInCode().Matches(File.ReadAllText(file))
+            select name.Groups[1].Value;
+        IEnumerable<string> documentedNames =
+            from row in File.ReadLines(Repository.PathOf("docs", "labels.md"))
+            where row.StartsWith("| `", StringComparison.Ordinal)
+            from name in row.Split('|')[1].Split(',')
+            select name.Split('`')[1];
+
+        Assert.Equal(names.Except(retiredNames).Order(), documentedNames.Order());
+    }
+
+    // The scenarios that run these blocks need a cluster, so they would notice a missing name much later.
+    [Fact]
+    public void Blocks_that_scenarios_select_exist()
+    {
+        HashSet<string> names =
+        [
+            .. ((IEnumerable<string>)Documents).SelectMany(Document.ReadBlocks).Select(static block => block.Name),
+        ];
+        string scenarios = Repository.PathOf("tests", "ConsulPets.Cluster.Tests");
+        HashSet<string> selectedNames =
+        [
+            .. from file in Directory.EnumerateFiles(scenarios, "*.cs", SearchOption.AllDirectories)
+            from selection in BlockSelection().Matches(File.ReadAllText(file))
+            select selection.Groups["name"].Value,
+        ];
+
+        Assert.True(selectedNames.Count > 50, $"only {selectedNames.Count} names were found");
+        Assert.Empty(selectedNames.Except(names));
     }
 
     [Fact]
@@ -300,6 +356,15 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"^\w+-(Consul|StalePet|PetSet)", RegexOptions.CultureInvariant)]
     private static partial Regex ModuleCommand();
+
+    [GeneratedRegex(@"""consulpets\.io/([a-z-]+)""", RegexOptions.CultureInvariant)]
+    private static partial Regex LabelInCode();
+
+    [GeneratedRegex(
+        @"(\b[bB]locks\[|Block\([^,()]+, |\b(Step|Example|DocumentedPolicy)\()""(?<name>[^""]+)""",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex BlockSelection();
 
     [GeneratedRegex("^#+ (.+)$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Heading();
