@@ -12,7 +12,8 @@ public sealed partial class SampleOutputScenario
     [Trait(Tier.Trait, Tier.CI)]
     public void First_commands_print_what_their_pages_show(ClusterKind cluster)
     {
-        using var ns = new TestNamespace(cluster, "sample");
+        // A longer name would not fit into the columns of a table.
+        using var ns = new TestNamespace(cluster, "out");
         using Shell shell = OpenShell(ns);
 
         Compare(ns, shell, "README.md");
@@ -94,12 +95,14 @@ public sealed partial class SampleOutputScenario
     private void Compare(TestNamespace ns, Shell shell, string page)
     {
         (string example, string[] sample) = Document.ReadSample(page);
-        string script = example.Replace("./chart", "$chart", StringComparison.Ordinal);
+        string[] commands = example
+            .Replace("./chart", "$chart", StringComparison.Ordinal)
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        string screen = shell
-            .Show($"& {{ {script} }}")
+        string screen = string.Concat(commands.Select(command => shell.Show(command)))
             .Replace(ns.Folder, "/home/me", StringComparison.Ordinal)
             .Replace(ns.Name, "default", StringComparison.Ordinal);
+        screen = KubeConfigArgument().Replace(screen, string.Empty);
 
         string[] missingLines =
         [
@@ -115,6 +118,10 @@ public sealed partial class SampleOutputScenario
 
     // Numbers, versions, and line breaks differ from run to run.
     private static string Normalize(string text) => NumberOrSpace().Replace(text, string.Empty);
+
+    // Suggested commands name the kubeconfig only if it is not the default one.
+    [GeneratedRegex(@"\s+-KubeConfig\s+\S+", RegexOptions.CultureInvariant)]
+    private static partial Regex KubeConfigArgument();
 
     [GeneratedRegex(@"\d[\w.]*|\s", RegexOptions.CultureInvariant)]
     private static partial Regex NumberOrSpace();
