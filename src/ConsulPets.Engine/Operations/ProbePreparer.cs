@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Security;
 using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Operations;
@@ -65,6 +66,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     /// Returns whether the servers can get a <see cref="ChartRecoveryToken"/>. It would replace a token that the user
     /// has set where the probe cannot read it.
     /// </summary>
+    /// <exception cref="ConsulPetsException">SecretNotManaged.</exception>
     public async Task<bool> CanAddTokenAsync(CancellationToken cancellationToken)
     {
         JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
@@ -79,7 +81,15 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
             CanHoldSettings,
             cancellationToken
         );
-        return !files.Select(static file => file.Value).Append(container.CommandLine()).Any(TokenSetting().IsMatch);
+        if (files.Select(static file => file.Value).Append(container.CommandLine()).Any(TokenSetting().IsMatch))
+        {
+            return false;
+        }
+
+        // This refuses a Secret of that name which an earlier run has not created.
+        string secret = SecretNames.Recovery(workload.Name);
+        await new PetSetSecrets(cluster.Api).FindAsync(workload.Namespace, secret, cancellationToken);
+        return true;
 
         static bool CanHoldSettings(string folder) =>
             ReadinessProbe.SearchesForToken(folder) || folder == "/consul/tmp/extra-config";

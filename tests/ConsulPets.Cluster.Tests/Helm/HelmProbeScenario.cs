@@ -10,11 +10,13 @@ public sealed class HelmProbeScenario
         Parallel.ForEach(Helm.Programs, program => AddProbe(cluster, program, isSecured: program == Helm.Programs[0]));
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
-    public void Recovery_token_of_the_user_is_not_replaced(ClusterKind cluster)
+    public void Secret_and_recovery_token_of_the_user_are_left_alone(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "owntoken");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
+        ns.Api.Create("apiVersion: v1\nkind: Secret\nmetadata: { name: consul-server-recovery-token }");
+        Assert.Equal("SecretNotManaged", shell.Run(Update).ErrorId);
 
         // The probe reads only JSON.
         ns.Api.Create(
@@ -38,11 +40,12 @@ public sealed class HelmProbeScenario
         string[] before = Problems();
         Assert.Contains("Before each drain", Budget(), StringComparison.Ordinal);
         Upgrade(ns, program, "server.logLevel=warn");
+        string block = NodeUpgradeScenario.Open(ns, shell)["chart probe"];
 
         using (var pods = new PodWatch(ns, HelmRelease.Servers))
         using (var voters = new RaftWatch(ns))
         {
-            shell.Ok(Update);
+            shell.Ok(block);
             Assert.Equal(2, voters.End().Keys.Min());
             pods.AssertReplaced(times: 1);
         }
@@ -54,6 +57,7 @@ public sealed class HelmProbeScenario
         Assert.Contains("Nothing to do", shell.Show(Update), StringComparison.Ordinal);
 
         Upgrade(ns, program, "server.logLevel=debug");
+        Assert.Equal("PetSetIsUpdating", shell.Run(Update).ErrorId);
         shell.Ok("Update-ConsulPetSet consul-server @kube");
         Assert.All(ns.Api.List("pods"), static pod =>
             Assert.True(pod.At("spec.containers")[0].TryGetProperty("startupProbe", out _))

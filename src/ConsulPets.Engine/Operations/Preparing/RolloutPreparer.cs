@@ -80,7 +80,8 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         CancellationToken cancellationToken
     )
     {
-        if (workload.Operation is { IsRestart: true })
+        string firstServer = FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal}");
+        if (workload.Operation is { IsRestart: true } && request.Includes(firstServer))
         {
             return await PlanUpdateAsync();
         }

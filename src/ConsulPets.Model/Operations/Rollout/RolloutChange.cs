@@ -153,7 +153,7 @@ internal sealed record RolloutChange(
             ];
         }
 
-        if (unrequestedChanges.Length == 0)
+        if (unrequestedChanges.Length == 0 || JoinsWaitingChange(view))
         {
             return null;
         }
@@ -227,14 +227,8 @@ internal sealed record RolloutChange(
         [
             .. pendingChanges.Where(difference => !SpecifiedKeys.Any(key => key.Covers(difference.Key))),
         ];
-
-        // The guard and the probe need new Pods anyway, so they join a change that another tool has written.
-        bool joinsChange =
-            view.Observation.State is null
-            && SpecifiedKeys.All(static key => key == SetupKey.Guard || key == SetupKey.Probe);
         bool continues =
             SpecifiedKeys.Count == 0
-            || joinsChange
             || OperationContinuation.Continues(operation, view.Observation)
             || (
                 unrequestedChanges.Length < pendingChanges.Length
@@ -243,6 +237,16 @@ internal sealed record RolloutChange(
         return operation.Kind == OperationKind.Undo || (operation.Kind == OperationKind.Update && continues)
             ? []
             : unrequestedChanges;
+    }
+
+    // A new guard or probe needs new Pods anyway, so it joins a change that another tool has written.
+    private bool JoinsWaitingChange(OperationView view)
+    {
+        OperationRequest operation = view.Operation;
+        bool namesOnlyThose = SpecifiedKeys.All(static key => key == SetupKey.Guard || key == SetupKey.Probe);
+        bool removesGuard = view.Workload.HasStartGuard && !view.NewPodsHaveStartGuard;
+        bool addsSomething = operation.TemplateHash != operation.ReplacedTemplate && !removesGuard;
+        return SpecifiedKeys.Count > 0 && namesOnlyThose && addsSomething && view.Observation.State is null;
     }
 
     // The waiting change cannot be completed without this command. With two voters, neither can restart.

@@ -15,7 +15,19 @@ public sealed partial class UpdateConsulPetSetCommand
             new ConsulReadOptions(ToleratesRefusal: true),
             StopToken
         );
-        if (await probe.CheckAccessAsync(set, StopToken) != ProbeAccess.Denied)
+        ProbeAccess access = await probe.CheckAccessAsync(set, StopToken);
+        if (access == ProbeAccess.Unknown && workload.IsPlainChartRelease)
+        {
+            throw new ConsulPetsException(
+                ErrorId.ProbeNotSupported,
+                $"Cannot read whether the probe of '{workload.Name}' needs a token, or has one. Nothing was changed.",
+                "Run the command with -Verbose to see which read fails. "
+                    + "The token needs agent:read, and your account must be able to read the servers' Secrets.",
+                workload.FullName
+            );
+        }
+
+        if (access != ProbeAccess.Denied)
         {
             return false;
         }
