@@ -19,13 +19,20 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     /// <summary>Whether to add the checks of -Deep.</summary>
     public bool Deep { get; init; }
 
+    /// <summary>Whether to warn about each thing that production needs, and that the set lacks.</summary>
+    public bool Production { get; init; }
+
     public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
         ObservedWorkload set,
         CancellationToken cancellationToken
     )
     {
         (PetSetObservation observation, CollectedEvidence evidence) = await ObserveAsync(set, cancellationToken);
-        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(observation, evidence);
+        IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Evaluate(
+            observation,
+            evidence,
+            Production
+        );
         foreach ((string name, CheckVerdict verdict) in checks)
         {
             if ((verdict.Defect?.ToString() ?? verdict.WithheldFixReason) is { } note)

@@ -89,7 +89,11 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         }
     }
 
-    public static ReportedSet FromObservation(PetSetObservation observation, CollectedEvidence evidence)
+    public static ReportedSet FromObservation(
+        PetSetObservation observation,
+        CollectedEvidence evidence,
+        bool production = false
+    )
     {
         IReadOnlyList<ObservedCertificate>? certificates = evidence.Find(SetEvidence.Certificates);
         if (certificates is not null)
@@ -100,7 +104,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         ConsulPetSetState state = observation.ToState(evidence.Find(SetEvidence.Backups), certificates);
         ConsulPetSetCheck[] checks =
         [
-            .. PetSetChecks.Run(observation, evidence).Select(static check => check.WithoutLogs()),
+            .. PetSetChecks.Run(observation, evidence, production).Select(static check => check.WithoutLogs()),
         ];
         return new ReportedSet(observation.Workload.FullName, checks, state)
         {

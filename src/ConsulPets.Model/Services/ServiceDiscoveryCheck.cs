@@ -164,8 +164,8 @@ internal static class ServiceDiscoveryCheck
                 ? CheckVerdict.Passed("The mesh finds the service. ACLs hide it from DNS queries without a token.")
                 : CheckVerdict.Warning(
                     $"ACLs hide '{view.Name}' from requests without a token, "
-                        + "so DNS answers NXDOMAIN unless the agent has 'acl.tokens.dns'. Let the anonymous token "
-                        + "read this service and its nodes, as docs/runbooks/connect-applications.md shows.",
+                        + "so DNS answers NXDOMAIN unless the agent has 'acl.tokens.dns'. To give DNS a token, "
+                        + "see docs/runbooks/connect-applications.md.",
                     null
                 );
         }

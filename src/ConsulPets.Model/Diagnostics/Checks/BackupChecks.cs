@@ -23,13 +23,17 @@ internal static class BackupChecks
 
         if (schedules is not [{ } backups])
         {
-            return CheckVerdict.Skipped("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
+            return CheckVerdict
+                .Skipped("Scheduled backups are not enabled.")
+                .Advise("You can use Enable-ConsulBackup.", SuggestUploads(subject));
         }
 
         string newestBackup = backups.DescribeNewest(subject.Observation.ObservedAt);
         if (backups.Schedule.IsDisabled)
         {
-            return CheckVerdict.Skipped($"Scheduled backups are disabled. {newestBackup}");
+            return CheckVerdict
+                .Skipped($"Scheduled backups are disabled. {newestBackup}")
+                .Advise(string.Empty, new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow"));
         }
 
         CheckVerdict verdict = CheckLastRun(subject, backups, newestBackup);
@@ -43,10 +47,25 @@ internal static class BackupChecks
             verdict = WithVaultWarning(subject, backups, verdict);
         }
         verdict = verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+        if (verdict.Result == CheckResult.Passed && backups.Schedule.Destination is null)
+        {
+            verdict = verdict.Advise(
+                "Without -Destination, the backups are lost with the cluster.",
+                SuggestUploads(subject)
+            );
+        }
+
         return verdict
             .NameUnread("whether Kubernetes accepts the next Pod", backups.PodRejection)
             .NameUnread("whether the runs depend on Consul's injector", backups.InjectorAdvice);
     }
+
+    // Only the user knows the storage.
+    private static Suggestion.Configure SuggestUploads(CheckSubject subject) =>
+        new(
+            $"Enable-ConsulBackup {subject.Name} -RunNow -Destination (Read-Host 'remote:path') "
+                + $"-DestinationSecret (Read-Host 'Secret with the settings of rclone')"
+        );
 
     // The obstacle can be gone before the next run, so it only warns.
     private static CheckVerdict WithObstacle(

@@ -33,7 +33,9 @@ internal static class BudgetChecks
 
         if (budgets.Length == 1)
         {
-            return CheckNeighborsAreProtected(subject, budgets[0]) ?? CheckAllowedEvictions(subject, budgets[0]);
+            CheckVerdict verdict = CheckNeighborsAreProtected(subject, budgets[0])
+                ?? CheckAllowedEvictions(subject, budgets[0]);
+            return AdviseOnInjector(subject, verdict, allBudgets);
         }
 
         // kubernetes, pkg/registry/core/pod/storage/eviction.go
@@ -112,49 +114,97 @@ internal static class BudgetChecks
                 fix,
                 budget.Name
             ),
-            _ when subject.Read(SetEvidence.Probe).IfRead()?.Access == ProbeAccess.Denied => CheckVerdict.Warning(
-                $"Before each drain, wait until all servers vote. {MissingToken}",
-                null,
-                budget.Name
+            _ when subject.Read(SetEvidence.Probe).IfRead()?.Access == ProbeAccess.Denied => ReportMissingToken(
+                subject,
+                budget
             ),
-            _ => CheckVerdict.Passed(
-                $"The disruption budget '{budget.Name}' allows "
-                    + $"{Phrases.Count(allowedEvictions.Value, "eviction")} at a time. {DescribeDrainSafety(subject)}"
+            _ => AddDrainSafety(
+                subject,
+                CheckVerdict.Passed(
+                    $"The disruption budget '{budget.Name}' allows "
+                        + $"{Phrases.Count(allowedEvictions.Value, "eviction")} at a time."
+                )
             ),
         };
     }
 
+    private static CheckVerdict ReportMissingToken(CheckSubject subject, ObservedBudget budget)
+    {
+        var verdict = CheckVerdict.Warning(
+            $"Before each drain, wait until all servers vote. {MissingToken}",
+            null,
+            budget.Name
+        );
+        return subject.Workload.IsPlainChartRelease
+            ? PodAdvice.Advise(subject, verdict, "If the servers have no such token yet, to create one")
+            : verdict;
+    }
+
+    // By default, the chart's budget for the injector allows no eviction.
+    private static CheckVerdict AdviseOnInjector(
+        CheckSubject subject,
+        CheckVerdict verdict,
+        IReadOnlyList<ObservedBudget> budgets
+    )
+    {
+        ObservedWorkload workload = subject.Workload;
+        ObservedBudget? budget = budgets.FirstOrDefault(budget =>
+            budget.Selector?.Labels is { } labels
+            && labels.GetValueOrDefault("component") == ObservedComponent.Injector
+            && labels.GetValueOrDefault("release") == workload.ChartRelease
+        );
+        int? replicas = subject.Find(SetEvidence.Components)?.Injector?.Replicas;
+        bool blocksDrain =
+            budget is not null
+            && (
+                replicas is { } count
+                    ? count > 0 && CountAllowedEvictions(budget, count) <= 0
+                    : budget.MaxUnavailable == "0"
+            );
+        return blocksDrain
+            ? verdict.Advise(
+                $"The budget '{budget!.Name}' allows no eviction, so a drain of the injector's node never ends. "
+                    + "Upgrade the release with the values 'connectInject.replicas=2' and "
+                    + "'connectInject.disruptionBudget.maxUnavailable=1'."
+            )
+            : verdict;
+    }
+
     // A budget counts ready Pods. A returning server knows the leader 10 to 20 s before it votes.
-    private static string DescribeDrainSafety(CheckSubject subject)
+    private static CheckVerdict AddDrainSafety(CheckSubject subject, CheckVerdict verdict)
     {
         ObservedWorkload? set = subject.Observation.SetsInNamespace.FirstOrDefault(static set =>
             !set.IsReadyWhenVoting
         );
         if (set is not null)
         {
-            const string Warning =
+            const string Risk =
                 "That protects one drain. Before each drain, wait until all servers vote, because the budget counts a "
                 + "Pod that is ready before its server votes.";
             if (set.StartsInOrder)
             {
-                return Warning;
+                return verdict.Advise(Risk);
             }
 
             var change = new Suggestion.Change($" -ReadyWhenVoting");
-            return $"{Warning} To change that, run: {change.ToCommandText(set)}";
+            return set.Name == subject.Name
+                ? PodAdvice.Advise(subject, verdict, $"{Risk} To change that")
+                : verdict.Advise($"{Risk} To change that, run: {change.ToCommandText(set)}");
         }
 
         if (UpdateChecks.FindOutdatedPods(subject.Observation).Count > 0)
         {
-            return "Before a drain, complete the rollout.";
+            return verdict.Advise("Before a drain, complete the rollout.");
         }
 
-        return subject.Read(SetEvidence.Probe).IfRead()?.Access switch
+        bool isUnread = subject.Read(SetEvidence.Probe).IfRead()?.Access == ProbeAccess.Unknown;
+        string safety = (isUnread, subject.HasLeader) switch
         {
-            ProbeAccess.Unknown => "Not checked: whether the readiness probe has the token that it needs.",
-            _ when !subject.HasLeader => "Before a drain, make sure that Consul has a leader.",
+            (true, _) => "Not checked: whether the readiness probe has the token that it needs.",
+            (_, false) => "Before a drain, make sure that Consul has a leader.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",
         };
+        return verdict with { Detail = $"{verdict.Detail} {safety}", IsUnread = isUnread };
     }
 
     private static int? CountAllowedEvictions(ObservedBudget budget, int size)

@@ -28,6 +28,9 @@ internal static class CapacityChecks
     // The duration of a restore is only an estimate, so the leader must keep its log for twice as long.
     private const int RestoreSafetyFactor = 2;
 
+    // A new server has reserved less than it needs with its first clients.
+    private const long MinMemoryUse = 128 * Mi;
+
     public const string MeasureDataAdvice = "Measure-ConsulSnapshot shows which data fills the servers.";
 
     public static CheckVerdict CheckDisk(CheckSubject subject)
@@ -98,10 +101,29 @@ internal static class CapacityChecks
     {
         if (subject.Get(SetEvidence.Loads).Items is not [_, ..] loads)
         {
-            return SkipAsUnreadable("the metrics", subject.Get(SetEvidence.Loads).FirstFailure);
+            return AdviseRequest(subject, SkipAsUnreadable("the metrics", subject.Get(SetEvidence.Loads).FirstFailure));
         }
 
-        return CheckMemory(subject, loads).NameUnread("the memory", subject.Get(SetEvidence.Loads).UnreadPods);
+        CheckVerdict verdict = AdviseRequest(subject, CheckMemory(subject, loads));
+        return verdict.NameUnread("the memory", subject.Get(SetEvidence.Loads).UnreadPods);
+    }
+
+    // Kubernetes takes a limit as the request, also one that a LimitRange adds.
+    private static CheckVerdict AdviseRequest(CheckSubject subject, CheckVerdict verdict)
+    {
+        ObservedLimits limits = subject.Get(SetEvidence.Limits);
+        bool hasPodLimit = subject.Observation.Pods.Any(static pod => pod.MemoryLimit is not null);
+        if (hasPodLimit || limits is not { MemoryRequest: null, MemoryLimit: null })
+        {
+            return verdict;
+        }
+
+        long reserved = subject.Get(SetEvidence.Loads).Items.Max(static load => (long?)load.Reserved) ?? 0;
+        JsonNode resources = WithDoubledMemory(limits with { MemoryRequest = Math.Max(reserved, MinMemoryUse) });
+        return verdict.Advise(
+            "Without a memory request, a node that lacks memory evicts the servers first.",
+            SuggestIfIdle(subject, new Suggestion.Change($" -Resources {resources}"))
+        );
     }
 
     private static CheckVerdict CheckMemory(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)

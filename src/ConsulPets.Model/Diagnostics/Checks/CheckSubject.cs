@@ -139,7 +139,7 @@ internal sealed class CheckSubject(PetSetObservation observation, CollectedEvide
         bool isAccessDenied = Observation.ConsulRefusal is { IsDenied: true };
         bool isRestrictedByAcls = Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
         bool lacksPermission = isAccessDenied || (isRestrictedByAcls && Observation.TokenProblem is null);
-        return lacksPermission ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
+        return lacksPermission ? CheckVerdict.Skipped(detail) with { IsUnread = true } : CheckVerdict.Unknown(detail);
     }
 
     public Suggestion RetryWithToken =>

@@ -26,6 +26,12 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
     /// <summary>Whether the cause is not known, and the finding does not suggest the page of facts yet.</summary>
     public bool LacksCause { get; init; }
 
+    /// <summary>Whether the check could not decide, because the account or the token lacks a permission.</summary>
+    public bool IsUnread { get; init; }
+
+    /// <summary>Whether the warning fails a gate, because the user has asked for what production needs.</summary>
+    public bool FailsGate { get; private init; }
+
     public IReadOnlyList<LogQuote> Logs { get; init; } = [];
 
     /// <summary>The failed reads that the detail names.</summary>
@@ -35,6 +41,37 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
     public Exception? Defect { get; private init; }
 
     private bool NamesUnreadPart { get; init; }
+
+    private bool HasAdvice { get; init; }
+
+    private Suggestion? AdviceFix { get; init; }
+
+    /// <summary>Adds what a working set lacks for production.</summary>
+    /// <param name="advice">The sentences for the detail. Empty if the detail has them already.</param>
+    /// <param name="fix">The command that only <see cref="ForProduction"/> suggests.</param>
+    public CheckVerdict Advise(string advice, Suggestion? fix = null) =>
+        this with
+        {
+            Detail = $"{Detail} {advice}".TrimEnd(),
+            HasAdvice = true,
+            AdviceFix = AdviceFix ?? fix,
+        };
+
+    /// <summary>Returns the verdict for -Production: advice is a warning, and a warning fails a gate.</summary>
+    public CheckVerdict ForProduction()
+    {
+        if (Result is CheckResult.Failed or CheckResult.Unknown)
+        {
+            return this;
+        }
+
+        if (HasAdvice || this is { Result: CheckResult.Warning, IsMinor: false })
+        {
+            return this with { Result = CheckResult.Warning, Fix = Fix ?? AdviceFix, FailsGate = true };
+        }
+
+        return IsUnread ? this with { Result = CheckResult.Unknown } : this;
+    }
 
     public string DescribeWithLogs() => string.Join(' ', Logs.Select(static log => log.Text).Prepend(Detail));
 
@@ -113,7 +150,10 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
             ),
             _ when failure.IsDenied => Skipped(
                 $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.RecommendedAction)}"
-            ),
+            ) with
+            {
+                IsUnread = true,
+            },
             _ => Unknown(
                 $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.Message)}",
                 new Suggestion.Show($"Test-ConsulPetSet {set.Name}")

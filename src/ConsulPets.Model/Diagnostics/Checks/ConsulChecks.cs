@@ -191,10 +191,9 @@ internal static class ConsulChecks
                 $"{source}{quorum.Summary} There is still a leader, but writes can be slow or fail.",
                 subject.SuggestWait()
             ),
-            _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
-                $"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.",
-                null
-            ),
+            _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict
+                .Warning($"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.", null)
+                .Advise(string.Empty, SizeChecks.SuggestThreeServers(subject)),
             _ => CheckVerdict.Failed($"{quorum.Summary} If one more fails, quorum is lost.", null),
         };
     }

@@ -41,6 +41,9 @@ public sealed record ConsulPetSetCheck : ClusterObject
         init => reportDetail = value;
     }
 
+    /// <inheritdoc cref="Diagnostics.CheckVerdict.FailsGate"/>
+    internal bool FailsGate { get; init; }
+
     /// <summary>Returns one line for a log.</summary>
     /// <returns>Name, result, and detail.</returns>
     public override string ToString() => $"{Name}: {Result}: {Detail}";

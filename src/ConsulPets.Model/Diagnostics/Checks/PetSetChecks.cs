@@ -17,7 +17,7 @@ internal static class PetSetChecks
         new("Consul", ConsulChecks.CheckConsul, QuorumAtRisk, IsSymptom: true),
         new("NodeNames", MemberChecks.CheckNodeNames, QuorumAtRisk + 1),
         new("Leader", ConsulChecks.CheckLeader, QuorumAtRisk + 2, IsSymptom: true),
-        new("Quorum", ConsulChecks.CheckQuorum, QuorumAtRisk + 3, IsSymptom: true),
+        new("Quorum", ConsulChecks.CheckQuorum, QuorumAtRisk + 3, IsSymptom: true, IsForProduction: true),
         new("Voters", ConsulChecks.CheckVoters, QuorumAtRisk + 4, IsSymptom: true),
         new("Pods", PodChecks.CheckPods, QuorumAtRisk + 5, IsSymptom: true),
         new("Image", static subject => PodChecks.CheckImage(subject.Observation), QuorumAtRisk + 6),
@@ -26,24 +26,24 @@ internal static class PetSetChecks
         new("NodeIds", MemberChecks.CheckNodeIds, QuorumAtRisk + 9),
         new("Wan", WanChecks.CheckWan, ApplicationsFail + 2),
         new("Update", UpdateChecks.CheckUpdate, QuorumAtRisk + 10, IsSymptom: true),
-        new("Versions", UpdateChecks.CheckVersions, QuorumAtRisk + 11, IsSymptom: true),
+        new("Versions", UpdateChecks.CheckVersions, QuorumAtRisk + 11, IsSymptom: true, IsForProduction: true),
         new(ReleaseCheck.Name, ReleaseCheck.Run, DataAtRisk + 2, Applies: IfAsked(SetEvidence.Release)),
         new("Source", UpdateChecks.CheckSource),
         new("MinQuorum", SizeChecks.CheckMinQuorum),
         new("BootstrapExpect", SizeChecks.CheckBootstrapExpect),
         new("Size", SizeChecks.CheckSize),
-        new("Nodes", NodeChecks.CheckNodes),
-        new("Spread", NodeChecks.CheckSpread),
-        new("Budget", BudgetChecks.CheckBudget),
-        new("Volumes", VolumeChecks.CheckVolumes, DataAtRisk + 1),
+        new("Nodes", NodeChecks.CheckNodes, IsForProduction: true),
+        new("Spread", NodeChecks.CheckSpread, IsForProduction: true),
+        new("Budget", BudgetChecks.CheckBudget, IsForProduction: true),
+        new("Volumes", VolumeChecks.CheckVolumes, DataAtRisk + 1, IsForProduction: true),
         new("Disk", CapacityChecks.CheckDisk, BreaksLater, IsSymptom: true),
-        new("Memory", CapacityChecks.CheckMemory, BreaksLater + 1, IsSymptom: true),
+        new("Memory", CapacityChecks.CheckMemory, BreaksLater + 1, IsSymptom: true, IsForProduction: true),
         new("CatchUp", CapacityChecks.CheckCatchUp, BreaksLater + 2),
         new("MeshCA", MeshCACheck.Run, BreaksLater + 6),
-        new("Backups", BackupChecks.CheckBackups, BreaksLater + 8),
+        new("Backups", BackupChecks.CheckBackups, BreaksLater + 8, IsForProduction: true),
         new("Certificates", CertificateChecks.CheckServerCertificates, BreaksLater + 4),
         new("CA", CertificateChecks.CheckCA, BreaksLater + 5),
-        new("Protection", SecretChecks.CheckProtection, BreaksLater + 9),
+        new("Protection", SecretChecks.CheckProtection, BreaksLater + 9, IsForProduction: true),
         new("GossipKey", SecretChecks.CheckGossipKey, BreaksLater + 7),
         new("AgentTokens", SecretChecks.CheckAgentTokens, ApplicationsFail + 3),
         new("Writes", WritesCheck.Run, ApplicationsFail + 4),
@@ -66,13 +66,21 @@ internal static class PetSetChecks
     /// Returns one result per check: first lost data, then the cause, then an unfinished operation, then Failed,
     /// Unknown, Warning, Passed, and Skipped.
     /// </summary>
-    public static IReadOnlyList<ConsulPetSetCheck> Run(PetSetObservation observation, CollectedEvidence evidence) =>
-        [.. Evaluate(observation, evidence).Select(check => CreateResult(check.Name, check.Verdict, observation))];
+    public static IReadOnlyList<ConsulPetSetCheck> Run(
+        PetSetObservation observation,
+        CollectedEvidence evidence,
+        bool production = false
+    ) =>
+        [
+            .. Evaluate(observation, evidence, production)
+                .Select(check => CreateResult(check.Name, check.Verdict, observation)),
+        ];
 
     /// <inheritdoc cref="Run"/>
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Evaluate(
         PetSetObservation observation,
-        CollectedEvidence evidence
+        CollectedEvidence evidence,
+        bool production = false
     )
     {
         var subject = new CheckSubject(observation, evidence);
@@ -81,7 +89,8 @@ internal static class PetSetChecks
             .. from check in Checks
             where check.Applies is null || check.Applies(evidence)
             let verdict = new CheckSubject(observation, evidence).Run(check.Run)
-            select (check, verdict.SuggestFactsIfUnexplained(observation.Workload)),
+            let strictVerdict = production && check.IsForProduction ? verdict.ForProduction() : verdict
+            select (check, strictVerdict.SuggestFactsIfUnexplained(observation.Workload)),
         ];
         bool hasFailedCheck = results.Any(static result =>
             result.Verdict.Result is CheckResult.Failed or CheckResult.Unknown
@@ -107,13 +116,13 @@ internal static class PetSetChecks
     }
 
     /// <summary>
-    /// Returns whether a pet set works. Warnings and skipped checks do not count, except for the answer to -ColdStart.
+    /// Returns whether a pet set works. Skipped checks do not count, and warnings only for -ColdStart and -Production.
     /// </summary>
     public static bool IsSuccess(IEnumerable<ConsulPetSetCheck> checks) =>
         checks.All(static check =>
             check
                 is { Result: CheckResult.Passed or CheckResult.Skipped }
-                    or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name }
+                    or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name, FailsGate: false }
         );
 
     /// <summary>
@@ -138,6 +147,7 @@ internal static class PetSetChecks
             Cause = observation.Cause?.Check == name ? $"{observation.Cause.Kind}" : null,
             Fix = verdict.Fix?.ToCommandText(observation.Workload),
             Target = [.. verdict.Target],
+            FailsGate = verdict.FailsGate,
         };
 
     private static Func<CollectedEvidence, bool> IfAsked<T>(EvidenceKey<T> key)
@@ -212,11 +222,13 @@ internal static class PetSetChecks
     /// Whether the check fails for many causes. It then suggests nothing beside the cause.
     /// </param>
     /// <param name="Applies">Returns whether the check runs. Null if it always does.</param>
+    /// <param name="IsForProduction">Whether the check covers something that production needs.</param>
     private sealed record Check(
         string Name,
         Func<CheckSubject, CheckVerdict> Run,
         int WarningRank = Minor,
         bool IsSymptom = false,
-        Func<CollectedEvidence, bool>? Applies = null
+        Func<CollectedEvidence, bool>? Applies = null,
+        bool IsForProduction = false
     );
 }

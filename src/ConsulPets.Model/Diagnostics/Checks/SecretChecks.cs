@@ -55,15 +55,55 @@ internal static class SecretChecks
             );
         }
 
-        return CheckVerdict
-            .Skipped(
-                IsUnsecured(subject)
-                    ? "The set has no gossip encryption, TLS, or ACLs. "
-                        + "Protect-ConsulPetSet turns them on while the servers run."
-                    : "No security feature is waiting to be enforced."
-            )
+        return CheckFeatures(subject)
             .NameUnread("whether a feature was turned off", subject.Read(SetEvidence.Setups))
             .NameUnread("whether a revoked token works", revivedTokens?.Failure is not null);
+    }
+
+    private static CheckVerdict CheckFeatures(CheckSubject subject)
+    {
+        ObservedServer[] servers = [.. subject.Observation.Servers.Where(static server => server.Settings.Count > 0)];
+        if (servers.Length == 0)
+        {
+            return CheckVerdict.Skipped("Cannot read which protections the servers have.") with { IsUnread = true };
+        }
+
+        SecurityFeature[] missing =
+        [
+            .. ProtectionStages.Features.Where(feature => !servers.All(server => Enforces(server, feature))),
+        ];
+        if (missing.Length == 0)
+        {
+            return CheckVerdict.Passed("The servers use gossip encryption, TLS, and ACLs.");
+        }
+
+        var verdict = CheckVerdict.Skipped($"The servers do not enforce {ProtectionStages.Describe(missing)}.");
+        if (subject.Workload is not { IsCreatedByModule: true, DeploymentTool: null })
+        {
+            return verdict.Advise(
+                "The help of Protect-ConsulPetSet explains how to change that while the servers run."
+            );
+        }
+
+        ShellCommand command = new ProtectionGoal(missing, Enforce: false).ToCommand(subject.Name);
+        return verdict.Advise(
+            "Protect-ConsulPetSet changes that while the servers run.",
+            UnfinishedOperation.Describe(subject.Workload) is null ? new Suggestion.Show($"{command} -WhatIf") : null
+        );
+    }
+
+    // Consul 1.11 and 1.12 have moved the settings for ACLs and TLS.
+    private static bool Enforces(ObservedServer server, SecurityFeature feature)
+    {
+        return feature switch
+        {
+            SecurityFeature.Gossip => server.EncryptsGossip is true,
+            SecurityFeature.Tls => Has("TLS.InternalRPC.VerifyOutgoing", "true") || Has("VerifyOutgoing", "true"),
+            _ => Has("ACLsEnabled", "true")
+                && (Has("ACLResolverSettings.ACLDefaultPolicy", "deny") || Has("ACLDefaultPolicy", "deny")),
+        };
+
+        bool Has(string setting, string value) => server.Settings.GetValueOrDefault(setting) == value;
     }
 
     private static CheckVerdict? CheckManagementToken(CheckSubject subject)
@@ -338,9 +378,4 @@ internal static class SecretChecks
         var fix = new Suggestion.Configure($"kubectl exec {servers[0]} -- sh -c {Script} sh{addresses}");
         return CheckVerdict.Failed($"{problem} Set the token from the servers' Secret again.", fix, servers);
     }
-
-    private static bool IsUnsecured(CheckSubject subject) =>
-        subject.Workload
-            is { IsCreatedByModule: true, DeploymentTool: null, Credentials: { GossipKey: null, Token: null } }
-        && subject.Observation.Pods.All(static pod => pod.TlsPort is null);
 }

@@ -54,6 +54,12 @@ internal static class SizeChecks
             .NameUnread("the number of voters in Raft", subject.Observation.Consul?.Quorum is null);
     }
 
+    /// <summary>Returns null if a tool owns the number of servers, or if other sets have servers too.</summary>
+    public static Suggestion? SuggestThreeServers(CheckSubject subject) =>
+        subject.Observation is { Workload: { Kind: PetSetKind.StatefulSet, DeploymentTool: null }, Neighbors.Count: 0 }
+            ? new Suggestion.Resize(3)
+            : null;
+
     private static string DescribeSets(CheckSubject subject) =>
         Phrases.List([
             subject.Name,

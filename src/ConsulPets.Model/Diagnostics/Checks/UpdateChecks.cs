@@ -174,7 +174,10 @@ internal static class UpdateChecks
         {
             return versions.Length == 0
                 ? CheckVerdict.Unknown("No server is alive in gossip.")
-                : CheckVerdict.Passed($"{Phrases.Count(servers.Length, "server")} with version {versions[0].Key}.");
+                : PodAdvice.AdviseGuard(
+                    subject,
+                    CheckVerdict.Passed($"{Phrases.Count(servers.Length, "server")} with version {versions[0].Key}.")
+                );
         }
 
         IEnumerable<string> descriptions = versions.Select(static version =>

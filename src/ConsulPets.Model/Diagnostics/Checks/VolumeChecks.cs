@@ -11,7 +11,7 @@ internal static class VolumeChecks
         PetSetObservation observation = subject.Observation;
         if (observation.Workload.Kind == PetSetKind.DaemonSet)
         {
-            return CheckVerdict.Skipped("A DaemonSet has no volume claims.");
+            return CheckVerdict.Skipped("A DaemonSet has no volume claims.").Advise(string.Empty);
         }
 
         var podBoundData = PodBoundData.FromObservation(observation);

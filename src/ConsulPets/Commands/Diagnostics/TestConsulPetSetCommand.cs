@@ -41,6 +41,9 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     [Parameter]
     public SwitchParameter Deep { get; set; }
 
+    [Parameter]
+    public SwitchParameter Production { get; set; }
+
     protected override object? ErrorTarget => Name;
 
     private protected override bool IsGate => Quiet;
@@ -70,7 +73,12 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         setCount++;
-        var checker = new PetSetChecker(cluster) { ColdStart = ColdStart, Deep = Deep };
+        var checker = new PetSetChecker(cluster)
+        {
+            ColdStart = ColdStart,
+            Deep = Deep,
+            Production = Production,
+        };
         IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, StopToken);
         if (PetSetChecks.IsSuccess(checks))
         {

@@ -36,6 +36,9 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     [Parameter]
     public SwitchParameter Deep { get; set; }
 
+    [Parameter]
+    public SwitchParameter Production { get; set; }
+
     protected override object? ErrorTarget => Name;
 
     private protected override bool IsAssertion => true;
@@ -48,7 +51,7 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     {
         // A wrong name ends the command before it waits for the cluster.
         _ = GetExemptChecks();
-        await CheckAsync(Name, ReportPath, ColdStart, Deep);
+        await CheckAsync(Name, ReportPath, ColdStart, Deep, Production);
     }
 
     private string[] GetExemptChecks() => [.. Except.Select(ResolveCheckName)];

@@ -32,7 +32,8 @@ public abstract class ReportCmdlet : PetSetCmdlet
         PetSetReference? reference,
         string[] paths,
         bool coldStart = false,
-        bool deep = false
+        bool deep = false,
+        bool production = false
     )
     {
         // A wrong extension ends the command before it waits for the cluster.
@@ -53,7 +54,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
         if (!indexByInput.TryGetValue(input, out int index))
         {
             index = await RecordErrorsAsync(reference?.ToString() ?? "*", () =>
-                CheckSetsAsync(reference, coldStart, deep)
+                CheckSetsAsync(reference, coldStart, deep, production)
             );
             indexByInput[input] = index;
         }
@@ -116,10 +117,15 @@ public abstract class ReportCmdlet : PetSetCmdlet
     }
 
     /// <summary>Returns the position of the last set that matches.</summary>
-    private async Task<int> CheckSetsAsync(PetSetReference? reference, bool coldStart, bool deep)
+    private async Task<int> CheckSetsAsync(PetSetReference? reference, bool coldStart, bool deep, bool production)
     {
         ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Sanitize(text)) };
-        var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
+        var checker = new PetSetChecker(cluster)
+        {
+            ColdStart = coldStart,
+            Deep = deep,
+            Production = production,
+        };
         int? lastIndex = null;
         await ForEachPetSetAsync(cluster, reference, async set =>
         {
@@ -145,7 +151,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
     private async Task<int> AddAsync(PetSetChecker checker, ObservedWorkload set)
     {
         (PetSetObservation observation, CollectedEvidence evidence) = await checker.ObserveAsync(set, StopToken);
-        sets.Add(ReportedSet.FromObservation(observation, evidence));
+        sets.Add(ReportedSet.FromObservation(observation, evidence, checker.Production));
         return sets.Count - 1;
     }
 
