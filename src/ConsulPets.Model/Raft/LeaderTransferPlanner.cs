@@ -60,10 +60,9 @@ internal static class LeaderTransferPlanner
             return Refuse(RefuseOldServer(oldServer, leaderName, set));
         }
 
-        RaftQuorum? quorum = Voters.GetQuorum(observation);
-        if (quorum is not { HasQuorum: true })
+        if (consul.Quorum is not { HasQuorum: true } quorum)
         {
-            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", quorum));
+            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", consul.Quorum));
         }
 
         var dataCheck = new SuccessorDataCheck(observation, data ?? new());

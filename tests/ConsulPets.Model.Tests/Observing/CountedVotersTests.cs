@@ -1,5 +1,4 @@
 using ConsulPets.Model.Tests.Diagnostics;
-using ConsulPets.Raft;
 
 namespace ConsulPets.Model.Tests.Observing;
 
@@ -32,14 +31,6 @@ public sealed class CountedVotersTests
             "1 of 2 required voters are healthy",
             WaitRules.Evaluate(WaitCondition.Quorum, Stop(set, "consul-2")).Missing
         );
-    }
-
-    [Fact]
-    public void Plan_of_a_leader_transfer_does_not_count_a_stopped_voter()
-    {
-        LeaderTransfer transfer = LeaderTransferPlanner.Plan("consul-2", Stop(Given.Healthy(), "consul-1"));
-
-        Assert.Equal(0, Assert.Single(transfer.Plan.Steps).ToleranceBefore);
     }
 
     private static PetSetObservation Stop(PetSetObservation set, string name) =>

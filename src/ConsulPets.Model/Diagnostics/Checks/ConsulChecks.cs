@@ -158,7 +158,9 @@ internal static class ConsulChecks
     // The checks 'Voters' and 'Pods' suggest the command.
     public static CheckVerdict CheckQuorum(CheckSubject subject)
     {
-        RaftQuorum? quorum = Voters.GetQuorum(subject.Observation);
+        // The server of a Pod that cannot end is not about to stop, so Autopilot's report about it is current.
+        bool hasStuckPod = subject.Observation.Cause is { Kind: CauseKind.PodCannotEnd };
+        RaftQuorum? quorum = hasStuckPod ? subject.Observation.Consul?.Quorum : Voters.GetQuorum(subject.Observation);
         if (
             subject.Observation.Consul is { HasLeader: false, FilteredByAcls: false }
             && quorum is { HasQuorum: false, Voters: > 0 }
