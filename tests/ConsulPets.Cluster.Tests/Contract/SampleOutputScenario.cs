@@ -49,6 +49,30 @@ public sealed partial class SampleOutputScenario
         AssertNoDifference();
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Backup_prints_what_its_page_shows(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "sample-backup");
+        using Shell shell = OpenShell(ns);
+        shell.Bootstrap("consul", "-Replicas 1");
+
+        Compare(ns, shell, "docs/cmdlets/Enable-ConsulBackup.md");
+
+        AssertNoDifference();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
+    public void Commands_for_releases_print_what_their_pages_show(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "sample-release");
+        release.Install();
+
+        Compare(release.Namespace, release.Shell, "docs/cmdlets/Update-ConsulRelease.md");
+        Compare(release.Namespace, release.Shell, "docs/cmdlets/Undo-ConsulRelease.md");
+
+        AssertNoDifference();
+    }
+
     private static Shell OpenShell(TestNamespace ns)
     {
         Shell shell = ns.OperatorShell();
