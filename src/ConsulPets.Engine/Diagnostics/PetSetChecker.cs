@@ -72,7 +72,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         }
         else if (ColdStart)
         {
-            trials.AddColdStart(isDeep: false);
+            trials.AddColdStart();
         }
 
         if (!Deep && causeFacts.Loss is null)

@@ -74,7 +74,7 @@ internal sealed class ContainerStatus
         List(pod)
             .Where(item => item.Json.Text("name") == name)
             .Select(static item => new ContainerStatus(item.Json, item.IsInit))
-            .FirstOrDefault(Missing);
+            .LastOrDefault(Missing);
 
     private static IEnumerable<(JsonElement Json, bool IsInit)> List(JsonElement pod) =>
         pod.Items("status", "initContainerStatuses")

@@ -35,9 +35,7 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     private IReadOnlyList<ConsulPetSetCheck> PipedChecks { get; init; } = [];
 
     public IEnumerable<ConsulPetSetCheck> Findings =>
-        Checks.Where(static check =>
-            check.Result is not (CheckResult.Passed or CheckResult.Skipped) || PetSetChecks.IsUnanswered(check)
-        );
+        Checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped));
 
     /// <summary>For example "2 failed, 1 warning, 20 passed".</summary>
     public string Counts => string.Join(", ", Checks.GroupBy(static check => check.Result).Select(FormatCount));
@@ -58,7 +56,9 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
             }
 
             string state = findingNames.Length > 0 ? $"passes, but see {Phrases.List(findingNames)}" : "is healthy";
-            return $"{Name} {state}: {Counts}. If an application fails, use Test-ConsulService.";
+            string[] unreadNames = [.. Checks.Where(static check => check.IsUnread).Select(static check => check.Name)];
+            string? unread = unreadNames.Length > 0 ? $" No permission to check {Phrases.List(unreadNames)}." : null;
+            return $"{Name} {state}: {Counts}.{unread} If an application fails, use Test-ConsulService.";
         }
     }
 

@@ -47,25 +47,10 @@ internal static class ServiceLoginCheck
             return null;
         }
 
-        CheckVerdict? fault = CheckBindingRules(view, pod, methods.Names);
+        // A Pod that does not log in can have a token from a Secret.
         bool hasDeniedLogin = view.RequireDenials()
             .Any(denial => denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address);
-        if (fault is null || pod.HasLoginCommand || hasDeniedLogin)
-        {
-            return fault;
-        }
-
-        // Nothing shows that the Pod logs in. A failed login is still the best explanation for a Pod that the user has
-        // named, unless there is an injector or a denial.
-        bool isLikely =
-            view is { RequestedPod: not null, Instances: [] }
-            && view.RequireInjectors() is []
-            && !view.RequireRelevantDenial().IsCause;
-        return fault with
-        {
-            Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
-            Detail = $"{fault.Detail} Ignore this if the Pod has another token.",
-        };
+        return pod.HasLoginCommand || hasDeniedLogin ? CheckBindingRules(view, pod, methods.Names) : null;
     }
 
     private static CheckVerdict? CheckMeshPod(ServiceView view, ServicePod pod, MeshPod mesh)

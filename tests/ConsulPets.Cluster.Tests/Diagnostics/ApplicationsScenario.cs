@@ -17,8 +17,10 @@ public sealed class DeepGateScenario
             "did not pass: .*Applications",
             reader.Run("Assert-ConsulPetSet consul @kube -Deep -Except Consul").Errors[0].Exception.Message
         );
-        reader.Ok("Assert-ConsulPetSet consul @kube -ColdStart -Except Consul");
-        Assert.Contains("Skipped: ColdStart", reader.Host.Screen, StringComparison.Ordinal);
+        Assert.Matches(
+            "did not pass: .*ColdStart",
+            reader.Run("Assert-ConsulPetSet consul @kube -ColdStart -Except Consul").Errors[0].Exception.Message
+        );
         Wait.Until(() => set.Ns.Api.Names("pods") is ["consul-0"], "a Pod of the check is left");
     }
 }

@@ -183,7 +183,7 @@ internal sealed partial class ChartMesh : IDisposable
         );
         kubectl.Run($"delete namespace {Apps} --ignore-not-found --wait=false");
         kubectl.Run("delete pod -l component=connect-injector");
-        string kinds = kubectl.Run("get crd -l release=consul -o jsonpath={.items[*].metadata.name}").Replace(' ', ',');
+        string kinds = kubectl.Run("get crd -l component=crd -o jsonpath={.items[*].metadata.name}").Replace(' ', ',');
         foreach (string namespaceName in kinds.Length == 0 ? [] : (string[])[Apps, ns.Name])
         {
             if (kubectl.Run($"--namespace {namespaceName} get {kinds} -o name") is [_, ..] names)

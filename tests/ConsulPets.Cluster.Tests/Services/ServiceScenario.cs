@@ -99,7 +99,9 @@ public sealed class ServiceScenario(ITestOutputHelper output)
             """{"AuthMethod":"k8s","BindType":"service","BindName":"${serviceaccount.name}","Selector":"serviceaccount.name!=default"}"""
         );
         mesh.CreatePod("lonely");
-        First(mesh, "-Pod lonely", "Login: .*no binding rule of 'k8s' matches its ServiceAccount 'default'");
+
+        // The Pod does not log in, so it needs no binding rule.
+        First(mesh, "-Pod lonely", "(Pod|Registration): Failed: ");
     }
 
     [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.17")]

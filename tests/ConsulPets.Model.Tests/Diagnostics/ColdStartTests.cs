@@ -159,17 +159,13 @@ public sealed class ColdStartTests
         );
 
     [Fact]
-    public void Check_is_skipped_if_no_Pod_could_try_the_start() =>
-        Assert.Equal(CheckResult.Skipped, Check(Sound with { Trial = new() }).Result);
+    public void Check_is_unknown_if_no_Pod_could_try_the_start() =>
+        Assert.Equal(CheckResult.Unknown, Check(Sound with { Trial = new() }).Result);
 
     [Theory]
-    [InlineData(false, CheckResult.Skipped, "::warning")]
-    [InlineData(true, CheckResult.Unknown, "::error")]
-    public void Check_that_cannot_run_says_why_and_fails_only_a_deep_gate(
-        bool deep,
-        CheckResult result,
-        string annotation
-    )
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Check_that_cannot_run_says_why_and_fails_the_gate(bool deep)
     {
         ObservedStart denied = Sound with
         {
@@ -179,11 +175,11 @@ public sealed class ColdStartTests
             denied,
             CheckInput.Healthy().WithEvidence(around => deep ? around.WithDeep() : around)
         );
-        var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
+        var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: false);
 
-        Assert.Equal((result, deep), (check.Result, report.FindError() is not null));
+        Assert.Equal((CheckResult.Unknown, true), (check.Result, report.FindError() is not null));
         Assert.Matches(
-            $"^{annotation} .*did not run.*cannot create the Pod",
+            "^::error .*did not run.*cannot create the Pod",
             JobLog.RenderLines(report, CISystem.GitHub).First()
         );
         Assert.Contains("did not run", JobLog.RenderLines(report, CISystem.None).First(), StringComparison.Ordinal);
@@ -214,7 +210,7 @@ public sealed class ColdStartTests
             }
         );
 
-        Assert.Equal(CheckResult.Skipped, check.Result);
+        Assert.Equal(CheckResult.Unknown, check.Result);
         Assert.Contains("datacenter cannot be empty", check.Detail, StringComparison.Ordinal);
     }
 
@@ -286,7 +282,7 @@ public sealed class ColdStartTests
     {
         ConsulPetSetCheck check = Check(WithEarlierStart(new(null, "no node has room", IsConclusive: false)));
 
-        Assert.Equal(CheckResult.Skipped, check.Result);
+        Assert.Equal(CheckResult.Unknown, check.Result);
         Assert.Matches("consul:1.21.4 of consul-0.*no node has room", check.Detail);
     }
 

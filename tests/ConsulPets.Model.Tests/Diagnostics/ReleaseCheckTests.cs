@@ -30,6 +30,25 @@ public sealed class ReleaseCheckTests
     }
 
     [Fact]
+    public void Revision_that_only_timed_out_fails_no_deep_gate()
+    {
+        ObservedRelease release = Release("failed", reason: "context deadline exceeded");
+        Assert.Equal(CheckResult.Warning, ReleaseCheck.Evaluate(release, Given.Now, isDeep: true).Result);
+    }
+
+    [Fact]
+    public void Healthy_verdict_names_the_release_that_the_account_cannot_read()
+    {
+        CheckInput input = CheckInput
+            .Healthy()
+            .WithEvidence(static read => read.With(SetEvidence.Release, new("consul", new(CheckInput.Forbidden))));
+
+        var set = new ConsulPets.Reports.ReportedSet("consul", input.Run(), State: null);
+
+        Assert.Matches("is healthy: .* No permission to check .*Release", set.Verdict);
+    }
+
+    [Fact]
     public void Pending_revision_is_stuck_only_if_Helm_has_nothing_to_wait_for()
     {
         ObservedRelease release = Release("pending-upgrade", minutes: 20);

@@ -24,6 +24,18 @@ public class ServingCheckTests
     };
 
     [Theory]
+    [InlineData(
+        """error="Post \"https://kubernetes.default.svc/apis\": tls: x509: unknown authority" """,
+        "The server"
+    )]
+    [InlineData("""error="tls: failed to verify certificate: x509: unknown authority" """, "A client")]
+    public void Certificate_error_of_an_outgoing_request_belongs_to_the_server(string text, string culprit)
+    {
+        var line = new RepeatedLine(new(ConsulLogLevel.Error, text), ["consul-0"], PerMinute: 6);
+        Assert.StartsWith(culprit, LineMeanings.Classify(line).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(true, false, CheckResult.Passed)]
     [InlineData(false, false, CheckResult.Warning)]
     [InlineData(true, true, CheckResult.Warning)]

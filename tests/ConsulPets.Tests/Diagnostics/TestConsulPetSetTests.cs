@@ -105,8 +105,11 @@ public sealed class TestConsulPetSetTests : FakeShellTest
         ];
         Assert.Equal("   PetSet: default/consul", lines[0]);
         Assert.Matches("^Result +Name +Detail$", lines[1]);
-        Assert.Matches("^Failed +Members +Failed in gossip: consul-2", lines[3]);
-        Assert.Matches("^ +> Wait-ConsulPetSet consul -For Stable -KubeConfig", lines[4]);
+        Assert.Matches(
+            "^Failed +Quorum +2 of 3 voters.*\n( .*\n)*"
+                + "Failed +Members +Failed in gossip: consul-2.*\n +> Wait-ConsulPetSet consul -For Stable -KubeConfig",
+            string.Join('\n', lines[3..])
+        );
         Assert.DoesNotContain(lines, static line => line.EndsWith('>'));
         Assert.Contains(lines, static line =>
             line.StartsWith("Passed  Leader          consul-0 is the leader", StringComparison.Ordinal)

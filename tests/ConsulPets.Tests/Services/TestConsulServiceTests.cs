@@ -155,6 +155,16 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     }
 
     [Fact]
+    public void Pod_that_does_not_log_in_needs_no_binding_rule()
+    {
+        Answer("health/.*", "[]");
+        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
+        ChangePod(static pod => pod["metadata"]!["annotations"] = new JsonObject());
+        ChangePod(static pod => pod["spec"] = JsonNode.Parse("""{"containers":[{"name":"web"}]}"""));
+        Assert.DoesNotContain("binding rule", Results("-Pod shop/web-1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Token_for_another_service_is_named()
     {
         IssueTokenForAnotherService();

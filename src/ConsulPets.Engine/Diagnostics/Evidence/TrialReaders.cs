@@ -14,12 +14,11 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
     public void AddEntries() =>
         store.AddComposite(Entries, token => DataSurveyor.SurveyEntriesAsync(cluster, set, token), ReadCost.Large);
 
-    public void AddColdStart(bool isDeep) =>
-        store.AddComposite(ColdStart, token => ProbeColdStartAsync(isDeep, token), ReadCost.Pods);
+    public void AddColdStart() => store.AddComposite(ColdStart, ProbeColdStartAsync, ReadCost.Pods);
 
     public void AddDeep()
     {
-        AddColdStart(isDeep: true);
+        AddColdStart();
         store.AddComposite(Applications, new ApplicationProbe(cluster, set).RunAsync, ReadCost.Pods);
         store.AddComposite(Data, token => new DataSurveyor(cluster, set).SurveyAsync(token), ReadCost.Large);
         store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
@@ -38,8 +37,7 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
     private async Task<SigningTrial?> ProbeSigningAsync(CancellationToken cancellationToken) =>
         await new SigningProbe(cluster, set).RunAsync(await store.ReadAsync(MeshCA), cancellationToken);
 
-    /// <param name="isDeep">Whether a failed request becomes a result. Only with -Deep does that fail a gate.</param>
-    private async Task<ObservedStart> ProbeColdStartAsync(bool isDeep, CancellationToken cancellationToken)
+    private async Task<ObservedStart> ProbeColdStartAsync(CancellationToken cancellationToken)
     {
         ReadAhead.DiscardPrefetchedResponses();
         TemplateSources template = await SetReaders.ReadSourcesAsync(store, cancellationToken);
@@ -49,7 +47,7 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
         {
             return start with { Trial = await probe.RunAsync(start, cancellationToken) };
         }
-        catch (ConsulPetsException exception) when (isDeep && exception.ErrorId == ErrorId.KubernetesRequestFailed)
+        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesRequestFailed)
         {
             // A webhook that is down blocks these Pods too, and the check 'Components' can explain why.
             var failedCheck = new ImageCheck(null, exception.Message, IsConclusive: false);

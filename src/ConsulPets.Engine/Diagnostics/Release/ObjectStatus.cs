@@ -31,7 +31,7 @@ internal sealed class ObjectStatus(string kind, JsonElement item)
     // A budget can be meant to allow no disruption.
     private IEnumerable<JsonElement> FindConditions() =>
         item.Items("status", "conditions")
-            .Where(static condition => condition.Text("type") != "DisruptionAllowed")
+            .Where(static condition => condition.Text("type") is not ("DisruptionAllowed" or "Unused"))
             .Where(static condition =>
                 condition.Text("status") != (BadConditions.Contains(condition.Text("type")) ? "False" : "True")
             );

@@ -161,13 +161,17 @@ internal static class BudgetChecks
                     ? count > 0 && CountAllowedEvictions(budget, count) <= 0
                     : budget.MaxUnavailable == "0"
             );
-        return blocksDrain
-            ? verdict.Advise(
-                $"The budget '{budget!.Name}' allows no eviction, so a drain of the injector's node never ends. "
-                    + "Upgrade the release with the values 'connectInject.replicas=2' and "
-                    + "'connectInject.disruptionBudget.maxUnavailable=1'."
-            )
-            : verdict;
+        if (!blocksDrain)
+        {
+            return verdict;
+        }
+
+        // This advice comes first, because the detail can end with a command.
+        string advice =
+            $"The budget '{budget!.Name}' allows no eviction, so a drain of the injector's node never ends. "
+            + "Upgrade the release with the values 'connectInject.replicas=2' and "
+            + "'connectInject.disruptionBudget.maxUnavailable=1'.";
+        return verdict.Advise(string.Empty) with { Detail = $"{advice} {verdict.Detail}" };
     }
 
     // A budget counts ready Pods. A returning server knows the leader 10 to 20 s before it votes.

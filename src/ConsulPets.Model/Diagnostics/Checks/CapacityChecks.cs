@@ -361,7 +361,8 @@ internal static class CapacityChecks
         }
 
         string reason = failure.IsDenied ? failure.RecommendedAction : failure.Message;
-        return CheckVerdict.Skipped($"Cannot read {dataName}. {Phrases.EndWithPeriod(reason)}");
+        var verdict = CheckVerdict.Skipped($"Cannot read {dataName}. {Phrases.EndWithPeriod(reason)}");
+        return verdict with { IsUnread = failure.IsDenied };
     }
 
     // An unfinished operation refuses another change.

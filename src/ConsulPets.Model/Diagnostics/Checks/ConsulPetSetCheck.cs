@@ -44,6 +44,9 @@ public sealed record ConsulPetSetCheck : ClusterObject
     /// <inheritdoc cref="Diagnostics.CheckVerdict.FailsGate"/>
     internal bool FailsGate { get; init; }
 
+    /// <summary>Whether the check is skipped because a permission is missing.</summary>
+    internal bool IsUnread { get; init; }
+
     /// <summary>Returns one line for a log.</summary>
     /// <returns>Name, result, and detail.</returns>
     public override string ToString() => $"{Name}: {Result}: {Detail}";

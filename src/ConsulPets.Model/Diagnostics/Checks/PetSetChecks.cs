@@ -125,12 +125,6 @@ internal static class PetSetChecks
                     or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name, FailsGate: false }
         );
 
-    /// <summary>
-    /// Returns whether -ColdStart alone got no answer. That fails no gate, but the user must hear of it.
-    /// </summary>
-    public static bool IsUnanswered(ConsulPetSetCheck check) =>
-        check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
-
     public static bool IsDeep(CollectedEvidence evidence) => evidence.Contains(SetEvidence.Data);
 
     public static ConsulPetSetCheck CreateResult(string name, CheckVerdict verdict, PetSetObservation observation) =>
@@ -148,6 +142,7 @@ internal static class PetSetChecks
             Fix = verdict.Fix?.ToCommandText(observation.Workload),
             Target = [.. verdict.Target],
             FailsGate = verdict.FailsGate,
+            IsUnread = verdict is { IsUnread: true, Result: CheckResult.Skipped },
         };
 
     private static Func<CollectedEvidence, bool> IfAsked<T>(EvidenceKey<T> key)

@@ -43,7 +43,8 @@ internal static partial class ReleaseCheck
                 _ => failure.Message,
             };
             string unread = $"Not checked: whether the Helm release '{release.Name}' has failed. {reason}";
-            return AddJob(CheckVerdict.Skipped(Phrases.EndWithPeriod(unread)), release.Job);
+            var skipped = CheckVerdict.Skipped(Phrases.EndWithPeriod(unread));
+            return AddJob(skipped with { IsUnread = failure.IsDenied }, release.Job);
         }
 
         string subject = Invariant($"Revision {revision.Number} of the Helm release '{release.Name}'");
@@ -106,11 +107,13 @@ internal static partial class ReleaseCheck
                 + "you upgrade again."
             : "Correct that before you upgrade again.";
 
-        // After a timeout, the finding about the Pod that was not ready comes first.
+        // After a timeout, other checks report each Pod that is still not ready.
+        bool hasTimedOut = TimeoutPattern().IsMatch(revision.Reason);
         return finding with
         {
+            Result = hasTimedOut ? CheckResult.Warning : finding.Result,
             Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)} {remedy}",
-            IsMinor = TimeoutPattern().IsMatch(revision.Reason),
+            IsMinor = hasTimedOut,
         };
     }
 

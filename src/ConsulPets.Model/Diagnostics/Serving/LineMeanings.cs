@@ -42,6 +42,10 @@ internal static class LineMeanings
                 + "which removes its services, checks, and sessions, and let the agent keep its ID."
         ),
         CreateHarmfulRow(
+            "(Get|Post|Put) .{0,2}https://.*x509: ",
+            "The server rejects the certificate of an address that it calls, such as the Kubernetes API for a login."
+        ),
+        CreateHarmfulRow(
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",
             "A client cannot connect with TLS. Give the client the servers' CA, "
                 + "and a valid certificate if the servers require one."

@@ -25,8 +25,9 @@ internal static class ColdStartCheck
 
         if (DescribeUncheckedPart(subject, start) is { } reason)
         {
-            string detail = $"The check did not run to its end, so the set might not start again. {reason}";
-            return subject.IsDeep ? CheckVerdict.Unknown(detail) : CheckVerdict.Skipped(detail);
+            return CheckVerdict.Unknown(
+                $"The check did not run to its end, so the set might not start again. {reason}"
+            );
         }
 
         // A role that is bound to a namespace never reads nodes.
