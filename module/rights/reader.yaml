@@ -1,7 +1,7 @@
 # The permissions for the commands of ConsulPets that only read: Get-*, Find-*, Test-ConsulPetSet, Test-ConsulQuorum, Show-ConsulUI, Wait-*, Watch-*, and sessions.
 # Test-ConsulService works with this role too. For Pods in other namespaces, add mesh.yaml.
 # Test-ConsulSnapshot, Test-ConsulUpgrade, Get-ConsulBackup -FromVolume, and Get-ConsulSnapshotKey with a backup create Pods, so they need operator.yaml.
-# -Deep and -ColdStart create Pods too. With this role, -Deep fails a gate, and -ColdStart reports only the faults that it can read.
+# -Deep and -ColdStart create Pods too. With this role, both fail a gate.
 # Get-ConsulPet -Usage needs pods/exec, and shows only the limits with this role.
 # Without Secrets, Get-ConsulServerCertificate cannot report IsCurrent, and Compare-ConsulPetSet and Get-ConsulDiagnostic cannot read the values of a Helm release.
 #

@@ -35,7 +35,9 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     private IReadOnlyList<ConsulPetSetCheck> PipedChecks { get; init; } = [];
 
     public IEnumerable<ConsulPetSetCheck> Findings =>
-        Checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped));
+        Checks.Where(static check =>
+            check.Result is not (CheckResult.Passed or CheckResult.Skipped) || PetSetChecks.IsUnanswered(check)
+        );
 
     /// <summary>For example "2 failed, 1 warning, 20 passed".</summary>
     public string Counts => string.Join(", ", Checks.GroupBy(static check => check.Result).Select(FormatCount));

@@ -74,7 +74,7 @@ public sealed class ProtectScenario(ITestOutputHelper output)
         Assert.Equal("ProtectionNotSupported", shell.Run("Undo-ConsulPetSet consul @kube -ToRevision 1").ErrorId);
         shell.None("Compare-ConsulPetSet consul @kube");
         Assert.Equal(
-            "Skipped",
+            "Passed",
             shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Protection").Text("Result")
         );
         shell.Ok(

@@ -100,8 +100,8 @@ public sealed class ServiceScenario(ITestOutputHelper output)
         );
         mesh.CreatePod("lonely");
 
-        // The Pod does not log in, so it needs no binding rule.
-        First(mesh, "-Pod lonely", "(Pod|Registration): Failed: ");
+        // The Pod does not log in, so it needs no binding rule, and no result is a fault.
+        First(mesh, "-Pod lonely", "Servers: Passed");
     }
 
     [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.17")]

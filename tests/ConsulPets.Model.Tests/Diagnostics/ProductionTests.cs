@@ -54,12 +54,14 @@ public class ProductionTests
     }
 
     [Theory]
-    [InlineData("deny", CheckResult.Passed)]
-    [InlineData("allow", CheckResult.Warning)]
-    public void ACLs_protect_only_if_they_deny_by_default(string policy, CheckResult result)
+    [InlineData("deny", "true", CheckResult.Passed)]
+    [InlineData("allow", "true", CheckResult.Warning)]
+    [InlineData("deny", "false", CheckResult.Warning)]
+    public void Protection_counts_only_if_it_is_enforced(string policy, string verifiesIncoming, CheckResult result)
     {
         CheckInput input = WithSettings(
             ("TLS.InternalRPC.VerifyOutgoing", "true"),
+            ("TLS.InternalRPC.VerifyIncoming", verifiesIncoming),
             ("ACLsEnabled", "true"),
             ("ACLResolverSettings.ACLDefaultPolicy", policy)
         );

@@ -29,11 +29,14 @@ public sealed class ReleaseCheckTests
         Assert.Equal(followsOtherWarnings, verdict.IsMinor);
     }
 
-    [Fact]
-    public void Revision_that_only_timed_out_fails_no_deep_gate()
+    [Theory]
+    [InlineData("context deadline exceeded", CheckResult.Warning)]
+    [InlineData("failed calling webhook: context deadline exceeded", CheckResult.Failed)]
+    [InlineData("pre-upgrade hooks failed: timed out waiting for the condition", CheckResult.Failed)]
+    public void Revision_whose_only_fault_is_a_long_wait_fails_no_deep_gate(string reason, CheckResult result)
     {
-        ObservedRelease release = Release("failed", reason: "context deadline exceeded");
-        Assert.Equal(CheckResult.Warning, ReleaseCheck.Evaluate(release, Given.Now, isDeep: true).Result);
+        ObservedRelease release = Release("failed", reason: reason);
+        Assert.Equal(result, ReleaseCheck.Evaluate(release, Given.Now, isDeep: true).Result);
     }
 
     [Fact]

@@ -47,6 +47,11 @@ internal static class BackupChecks
             verdict = WithVaultWarning(subject, backups, verdict);
         }
         verdict = verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+        if (verdict.Result == CheckResult.Passed && backups.NewestTestedBackup is null)
+        {
+            verdict = verdict.Advise(string.Empty);
+        }
+
         if (verdict.Result == CheckResult.Passed && backups.Schedule.Destination is null)
         {
             verdict = verdict.Advise(

@@ -87,7 +87,7 @@ internal static class NodeChecks
             subject.Get(SetEvidence.Placement),
             subject.Workload.Replicas
         );
-        return risk is null ? verdict : verdict with { Detail = $"{verdict.Detail} {risk}", IsNotable = true };
+        return risk is null ? verdict : verdict.Advise(risk) with { IsNotable = true };
     }
 
     private static CheckVerdict CheckSharedNodes(CheckSubject subject)

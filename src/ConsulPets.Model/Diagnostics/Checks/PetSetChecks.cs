@@ -125,6 +125,10 @@ internal static class PetSetChecks
                     or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name, FailsGate: false }
         );
 
+    /// <summary>Returns whether the requested trial of a start has left a doubt, which the user must hear of.</summary>
+    public static bool IsUnanswered(ConsulPetSetCheck check) =>
+        check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
+
     public static bool IsDeep(CollectedEvidence evidence) => evidence.Contains(SetEvidence.Data);
 
     public static ConsulPetSetCheck CreateResult(string name, CheckVerdict verdict, PetSetObservation observation) =>

@@ -92,18 +92,21 @@ internal static class SecretChecks
         );
     }
 
-    // Consul 1.11 and 1.12 have moved the settings for ACLs and TLS.
+    // Consul 1.11 and 1.12 have moved these settings.
     private static bool Enforces(ObservedServer server, SecurityFeature feature)
     {
         return feature switch
         {
-            SecurityFeature.Gossip => server.EncryptsGossip is true,
-            SecurityFeature.Tls => Has("TLS.InternalRPC.VerifyOutgoing", "true") || Has("VerifyOutgoing", "true"),
-            _ => Has("ACLsEnabled", "true")
-                && (Has("ACLResolverSettings.ACLDefaultPolicy", "deny") || Has("ACLDefaultPolicy", "deny")),
+            SecurityFeature.Gossip => server.EncryptsGossip is true
+                && !Has("false", "StaticRuntimeConfig.EncryptVerifyIncoming", "EncryptVerifyIncoming")
+                && !Has("false", "StaticRuntimeConfig.EncryptVerifyOutgoing", "EncryptVerifyOutgoing"),
+            SecurityFeature.Tls => Has("true", "TLS.InternalRPC.VerifyOutgoing", "VerifyOutgoing")
+                && Has("true", "TLS.InternalRPC.VerifyIncoming", "VerifyIncomingRPC", "VerifyIncoming"),
+            _ => Has("true", "ACLsEnabled") && Has("deny", "ACLResolverSettings.ACLDefaultPolicy", "ACLDefaultPolicy"),
         };
 
-        bool Has(string setting, string value) => server.Settings.GetValueOrDefault(setting) == value;
+        bool Has(string value, params string[] spellings) =>
+            spellings.Any(setting => server.Settings.GetValueOrDefault(setting) == value);
     }
 
     private static CheckVerdict? CheckManagementToken(CheckSubject subject)

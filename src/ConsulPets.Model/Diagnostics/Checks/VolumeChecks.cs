@@ -11,7 +11,9 @@ internal static class VolumeChecks
         PetSetObservation observation = subject.Observation;
         if (observation.Workload.Kind == PetSetKind.DaemonSet)
         {
-            return CheckVerdict.Skipped("A DaemonSet has no volume claims.").Advise(string.Empty);
+            return CheckVerdict
+                .Skipped("A DaemonSet has no volume claims.")
+                .Advise("Use a StatefulSet to keep the data.");
         }
 
         var podBoundData = PodBoundData.FromObservation(observation);
@@ -31,7 +33,7 @@ internal static class VolumeChecks
 
         if (observation is { Workload.ClaimTemplates: [], Claims: [] })
         {
-            return CheckVerdict.Skipped("Cannot read the volume claims that the Pods name.");
+            return CheckVerdict.Skipped("Cannot read the volume claims that the Pods name.") with { IsUnread = true };
         }
 
         if (observation.Workload is { Replicas: 0, HasOperation: true } && DataLossRules.HasLostVolumes(observation))

@@ -109,9 +109,10 @@ internal static partial class ReleaseCheck
 
         // After a timeout, other checks report each Pod that is still not ready.
         bool hasTimedOut = TimeoutPattern().IsMatch(revision.Reason);
+        bool wasApplied = hasTimedOut && !UnappliedPattern().IsMatch(revision.Reason);
         return finding with
         {
-            Result = hasTimedOut ? CheckResult.Warning : finding.Result,
+            Result = wasApplied ? CheckResult.Warning : finding.Result,
             Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)} {remedy}",
             IsMinor = hasTimedOut,
         };
@@ -191,4 +192,8 @@ internal static partial class ReleaseCheck
 
     [GeneratedRegex("deadline exceeded|timed out waiting", RegexOptions.CultureInvariant)]
     private static partial Regex TimeoutPattern();
+
+    // A hook, a webhook, or a write can time out too.
+    [GeneratedRegex("hook|cannot patch|failed to (create|apply)|apply failed", RegexOptions.CultureInvariant)]
+    private static partial Regex UnappliedPattern();
 }

@@ -88,7 +88,7 @@ internal static class ProtectionAdvice
         if (enforcedFeatures.Length > 0)
         {
             string aclNote = enforcedFeatures.Contains(SecurityFeature.Acl)
-                ? " DNS needs a token from New-ConsulToken -For Dns, and a service mesh needs intentions."
+                ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions."
                 : string.Empty;
             yield return $"Clients that do not use {ProtectionStages.Describe(enforcedFeatures)} lose access.{aclNote}";
         }
