@@ -50,7 +50,7 @@ internal sealed record PreparedTemplate(
     /// <summary>Whether to add a recovery token first.</summary>
     public bool AddsRecoveryToken { get; init; }
 
-    /// <summary>The new Secret with that token. Null if the token goes into the Secret that the servers already mount.</summary>
+    /// <summary>The new Secret with that token. Null if the servers already mount a Secret for it.</summary>
     public JsonObject? TokenSecret { get; init; }
 
     /// <summary>Whether something must be written even if no server has to be replaced.</summary>
