@@ -31,17 +31,6 @@ public sealed class DataIdentityTests : FakeShellTest
     }
 
     [Fact]
-    public void Change_of_a_key_records_the_identity_and_a_preview_does_not()
-    {
-        Shell.Ok("Set-ConsulKey app/color blue @kube -WhatIf");
-        Assert.Null(Record);
-
-        Shell.Ok("Set-ConsulKey app/color blue @kube");
-
-        Assert.Equal($"first.consul/{Set.Uid}", Record);
-    }
-
-    [Fact]
     public void Other_identity_fails_the_check_and_a_change_keeps_the_record()
     {
         Shell.Ok(Change);

@@ -146,6 +146,24 @@ public sealed class KeyEditCommandTests : FakeShellTest
     }
 
     [Fact]
+    public void Change_records_the_identity_of_the_data_and_a_preview_does_not()
+    {
+        Set.Consul.Settings["ConnectEnabled"] = true;
+        Set.Change(static set => set["metadata"]!["creationTimestamp"] = DateTime.UtcNow);
+        var root = new JsonObject { ["CreateIndex"] = 5, ["NotBefore"] = DateTime.UtcNow };
+        var roots = new JsonObject { ["TrustDomain"] = "first.consul", ["Roots"] = new JsonArray(root) };
+        Server.On("GET", ".*/connect/ca/roots", 200, roots.ToJsonString());
+        Shell.Ok("Set-ConsulKey a blue @kube -WhatIf");
+        Assert.Null(FindRecord());
+
+        Shell.Ok("Set-ConsulKey a blue @kube");
+
+        Assert.Equal($"first.consul/{Set.Uid}", FindRecord());
+
+        string? FindRecord() => (string?)Set.Workload["metadata"]!["annotations"]?["consulpets.io/data-identity"];
+    }
+
+    [Fact]
     public void Too_many_keys_for_a_container_of_512_MiB_are_refused()
     {
         const string Rows = "1..1200 | ForEach-Object { [pscustomobject] @{ Key = \"k$_\"; Value = 'x' * 400KB } }";
