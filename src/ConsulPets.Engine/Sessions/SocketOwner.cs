@@ -25,10 +25,12 @@ internal static class SocketOwner
         }
 
         IEnumerable<string> lines = Tables.Where(File.Exists).SelectMany(static table => File.ReadLines(table).Skip(1));
-        return IsOtherUser(lines, server.Port, client.Port);
+        bool isWsl = Environment.GetEnvironmentVariable("WSL_DISTRO_NAME") is not null;
+        return IsOtherUser(lines, server.Port, client.Port, isWsl);
     }
 
-    internal static bool IsOtherUser(IEnumerable<string> lines, int port, int clientPort)
+    /// <param name="isWsl">Whether root can relay the connections of all Windows users.</param>
+    internal static bool IsOtherUser(IEnumerable<string> lines, int port, int clientPort, bool isWsl = false)
     {
         Entry[] entries = [.. lines.Select(Entry.Parse).Where(entry => entry.Port == port || entry.PeerPort == port)];
         string? owner = entries.FirstOrDefault(entry => entry.Port == port && entry.User is not null)?.User;
@@ -37,7 +39,7 @@ internal static class SocketOwner
         // A client in Windows reaches WSL without an entry. A client that has reset its connection has lost its entry.
         return owner is null
             || clients.Length == 0
-            || clients.Any(client => client.User != owner && client.User != Root);
+            || clients.Any(client => client.User == Root ? isWsl : client.User != owner);
     }
 
     /// <param name="User">Null if the process has closed the socket, which the table then lists for root.</param>

@@ -15,6 +15,15 @@ public sealed class SocketOwnerTests
     public void Client_must_be_an_open_socket_of_the_owner_or_of_root(int user, int inode, bool isOther) =>
         Assert.Equal(isOther, IsOtherUser(Listener, Accepted, FormatLine(0xC000, 0x2134, "01", user, inode)));
 
+    [Theory]
+    [InlineData(1000, false)]
+    [InlineData(0, true)]
+    public void Root_in_WSL_can_be_any_user_of_Windows(int user, bool isOther)
+    {
+        string[] lines = [Listener, Accepted, FormatLine(0xC000, 0x2134, "01", user, 13)];
+        Assert.Equal(isOther, SocketOwner.IsOtherUser(lines, 0x2134, 0xC000, isWsl: true));
+    }
+
     [Fact]
     public void Client_that_has_reset_its_connection_can_be_anybody() => Assert.True(IsOtherUser(Listener));
 
