@@ -153,8 +153,9 @@ internal sealed partial class SuggestionHistory(
             return;
         }
 
+        // While the old voter of a reset server is in Raft, one more failure can cost the quorum for good.
         MaybeDamageVolume();
-        if (HasDamage)
+        if (HasDamage || cluster.Servers.Exists(static server => server is { IsDamaged: true, IsVoter: true }))
         {
             return;
         }
