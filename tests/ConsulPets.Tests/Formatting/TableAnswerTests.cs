@@ -70,7 +70,7 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         PSObject[] items = [.. Shell.Ok(command).Output];
         string[] texts = [.. Shell.Ok(values, ("items", items)).Output.Select(static value => value.ToString())];
         string narrow = show(80);
-        string wide = show(200);
+        string wide = show(300);
         Assert.All(texts.SelectMany(static text => text.Split(' ')), word =>
             Assert.Contains(word, narrow, StringComparison.Ordinal)
         );
