@@ -167,7 +167,11 @@ internal static class StartGuardRules
     private static ConsulPetPlan? FindPlanOfNewRollout(OperationView view)
     {
         OperationRequest fullRollout = view.Operation with { Canary = false, StopAfter = null };
-        bool isNew = !OperationContinuation.Continues(fullRollout, view.Observation);
+
+        // Helm can have written the template before, for a paused rollout.
+        bool canHaveNewTemplate =
+            fullRollout.TemplateHash != fullRollout.ReplacedTemplate || view.Workload.Release is not null;
+        bool isNew = canHaveNewTemplate && !OperationContinuation.Continues(fullRollout, view.Observation);
         return isNew && CanChangeTemplate(view) ? OperationPreview.CreatePlan(fullRollout, view.Observation) : null;
     }
 
