@@ -9,6 +9,9 @@ internal static class SocketOwner
 {
     private const string Root = "0";
 
+    // Unlike WSL's variables, it also exists for sudo and services. Unlike WSL's kernel, a container does not share it.
+    private const string WslFolder = "/run/WSL";
+
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
     /// <summary>Whether this system shows who owns a connection. macOS does not.</summary>
@@ -25,8 +28,7 @@ internal static class SocketOwner
         }
 
         IEnumerable<string> lines = Tables.Where(File.Exists).SelectMany(static table => File.ReadLines(table).Skip(1));
-        bool isWsl = Environment.GetEnvironmentVariable("WSL_DISTRO_NAME") is not null;
-        return IsOtherUser(lines, server.Port, client.Port, isWsl);
+        return IsOtherUser(lines, server.Port, client.Port, isWsl: Directory.Exists(WslFolder));
     }
 
     /// <param name="isWsl">Whether root can relay the connections of all Windows users.</param>
