@@ -23,7 +23,6 @@ internal static class StateProjection
             ?.Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
             .MinBy(static certificate => certificate.NotAfter);
         ConsulPetState[] servers = CreateServerStates(observation);
-        RaftQuorum? quorum = Voters.GetQuorum(observation);
         return new ConsulPetSetState
         {
             Name = set.Name,
@@ -35,8 +34,8 @@ internal static class StateProjection
             Message = ToPrintable(set.Message),
             Leader = set.Leader is null ? null : ToPrintable(set.Leader),
             Voters = set.Voters,
-            HealthyVoters = quorum?.HealthyVoters,
-            FailureTolerance = set.FailureTolerance is null ? null : Math.Max(quorum!.Tolerance, 0),
+            HealthyVoters = set.HealthyVoters,
+            FailureTolerance = set.FailureTolerance,
             Operation = set.Operation is null ? null : ToPrintable(set.Operation),
             WaitingFor =
                 set.Operation is not null && DescribeWait(observation) is { } reason ? ToPrintable(reason) : null,

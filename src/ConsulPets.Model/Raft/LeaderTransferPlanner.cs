@@ -60,11 +60,6 @@ internal static class LeaderTransferPlanner
             return Refuse(RefuseOldServer(oldServer, leaderName, set));
         }
 
-        if (consul.Quorum is not { HasQuorum: true } quorum)
-        {
-            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", consul.Quorum));
-        }
-
         var dataCheck = new SuccessorDataCheck(observation, data ?? new());
         ObservedPeer? successor = pod is null
             ? ChooseSuccessor(observation, matcher, dataCheck)
@@ -77,6 +72,15 @@ internal static class LeaderTransferPlanner
         if (successor is null)
         {
             return Refuse(RefuseOnlyVoter(leader, set));
+        }
+
+        // The leader takes part in the election, even if its Pod is about to stop.
+        int leaderVotes = leader.IsVoter && consul.IsHealthy(leader.Id) ? 1 : 0;
+        int followerVotes = Voters.FindCounting(observation).Count(static voter => !voter.IsLeader);
+        RaftQuorum quorum = consul.Quorum! with { HealthyVoters = leaderVotes + followerVotes };
+        if (!quorum.HasQuorum)
+        {
+            return Refuse(ConsulPreconditions.RefuseQuorumLoss($"An election in '{set}'", quorum));
         }
 
         if (dataCheck.CheckSuccessor(successor, isNamed: requestedLeader is not null) is { } dataRefusal)

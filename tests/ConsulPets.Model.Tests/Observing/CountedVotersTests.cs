@@ -1,4 +1,5 @@
 using ConsulPets.Model.Tests.Diagnostics;
+using ConsulPets.Raft;
 
 namespace ConsulPets.Model.Tests.Observing;
 
@@ -31,6 +32,31 @@ public sealed class CountedVotersTests
             "1 of 2 required voters are healthy",
             WaitRules.Evaluate(WaitCondition.Quorum, Stop(set, "consul-2")).Missing
         );
+    }
+
+    [Fact]
+    public void Pet_set_does_not_count_a_stopped_voter()
+    {
+        ConsulPetSet set = Stop(Given.Healthy(), "consul-1").ToPetSet();
+
+        Assert.Equal((2, 0), (set.HealthyVoters, set.FailureTolerance));
+    }
+
+    [Fact]
+    public void Plan_of_a_leader_transfer_does_not_count_a_stopped_voter()
+    {
+        LeaderTransfer transfer = LeaderTransferPlanner.Plan("consul-2", Stop(Given.Healthy(), "consul-1"));
+
+        Assert.Equal(0, Assert.Single(transfer.Plan.Steps).ToleranceBefore);
+    }
+
+    [Fact]
+    public void Leader_that_is_stopping_still_votes_for_its_successor()
+    {
+        PetSetObservation set = Stop(Given.Healthy(), "consul-1")
+            .Pod("consul-0", static pod => pod with { Deleting = true });
+
+        Assert.Equal("consul-2", LeaderTransferPlanner.Plan(null, set).To?.Name);
     }
 
     private static PetSetObservation Stop(PetSetObservation set, string name) =>

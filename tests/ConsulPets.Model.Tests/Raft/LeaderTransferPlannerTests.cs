@@ -31,7 +31,7 @@ public class LeaderTransferPlannerTests
                 .To?.Name
         );
         PetSetObservation unhealthy = Given
-            .Healthy(5)
+            .Healthy(7)
             .Unhealthy("consul-1")
             .Is("consul-2", ConsulMemberStatus.Failed)
             .Peer("consul-3", static peer => peer with { IsVoter = false });

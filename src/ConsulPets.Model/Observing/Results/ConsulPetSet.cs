@@ -33,9 +33,7 @@ public sealed record ConsulPetSet : ClusterObject
     /// <summary>The number of healthy voters. Null if unknown.</summary>
     public int? HealthyVoters { get; init; }
 
-    /// <summary>
-    /// How many healthy voters can fail without losing quorum. Negative if quorum is lost, null if unknown.
-    /// </summary>
+    /// <summary>How many healthy voters can fail without losing quorum. Null if unknown.</summary>
     public int? FailureTolerance { get; init; }
 
     /// <summary>

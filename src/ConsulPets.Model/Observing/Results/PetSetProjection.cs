@@ -10,7 +10,7 @@ internal static class PetSetProjection
         ObservedWorkload workload = observation.Workload;
         ObservedConsul? consul = observation.Consul;
         var matcher = new ServerMatcher(observation);
-        RaftQuorum? quorum = consul?.Quorum;
+        RaftQuorum? quorum = Voters.GetQuorum(observation);
         (string status, string message) = PetSetHealth.Evaluate(observation, matcher);
 
         return new ConsulPetSet
