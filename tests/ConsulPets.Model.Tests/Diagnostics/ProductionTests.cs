@@ -53,6 +53,18 @@ public class ProductionTests
         Assert.Equal((CheckResult.Warning, fix), (check.Result, check.Fix));
     }
 
+    [Fact]
+    public void Paused_rollout_is_completed_by_the_command_that_adds_the_probe()
+    {
+        CheckInput input = CheckInput
+            .Healthy()
+            .WithObservation(static set => set.Outdated("consul-0", "consul-1", "consul-2"))
+            .WithObservation(static set => set.Workload(static workload => workload with { Partition = 3 }));
+
+        Assert.Equal("Update-ConsulPetSet consul -ReadyWhenVoting", RunForProduction(input, "Update").Fix);
+        Assert.Equal("Update-ConsulPetSet consul", input["Update"].Fix);
+    }
+
     [Theory]
     [InlineData("deny", "true", CheckResult.Passed)]
     [InlineData("allow", "true", CheckResult.Warning)]

@@ -89,7 +89,7 @@ internal static class PetSetChecks
             .. from check in Checks
             where check.Applies is null || check.Applies(evidence)
             let verdict = new CheckSubject(observation, evidence).Run(check.Run)
-            let strictVerdict = production && check.IsForProduction ? verdict.ForProduction() : verdict
+            let strictVerdict = production ? AdaptToProduction(check, verdict, subject) : verdict
             select (check, strictVerdict.SuggestFactsIfUnexplained(observation.Workload)),
         ];
         bool hasFailedCheck = results.Any(static result =>
@@ -148,6 +148,9 @@ internal static class PetSetChecks
             FailsGate = verdict.FailsGate,
             IsUnread = verdict is { IsUnread: true, Result: CheckResult.Skipped },
         };
+
+    private static CheckVerdict AdaptToProduction(Check check, CheckVerdict verdict, CheckSubject subject) =>
+        check.IsForProduction ? verdict.ForProduction() : PodAdvice.AddToWaitingChange(subject, verdict);
 
     private static Func<CollectedEvidence, bool> IfAsked<T>(EvidenceKey<T> key)
         where T : class => evidence => evidence.Contains(key);

@@ -23,13 +23,37 @@ internal static class PodAdvice
     public static CheckVerdict Advise(CheckSubject subject, CheckVerdict verdict, string purpose)
     {
         ObservedWorkload workload = subject.Workload;
-        bool addsGuard = LacksGuard(subject.Observation) && CanRunGuard(subject.Observation);
-        var change = new Suggestion.Change($"{addsGuard:-StartGuard}{NeedsProbe(subject):-ReadyWhenVoting}");
-
-        // For other tools, the command only returns a patch.
-        bool changesSet = workload.DeploymentTool is null || workload.IsPlainChartRelease;
-        return verdict.Advise($"{purpose}, run: {change.ToCommandText(workload)}", changesSet ? change : null);
+        Suggestion change = SuggestChange(subject);
+        return verdict.Advise(
+            $"{purpose}, run: {change.ToCommandText(workload)}",
+            IsChangedByCommand(workload) ? change : null
+        );
     }
+
+    /// <summary>Lets the command that completes a waiting change add both, so that Pods are replaced once.</summary>
+    public static CheckVerdict AddToWaitingChange(CheckSubject subject, CheckVerdict verdict)
+    {
+        bool onlyWaits =
+            verdict.Fix == new Suggestion.Update()
+            && !subject.Workload.HasOperation
+            && subject.Observation.Pods.All(static pod => pod.Ready);
+        bool hasAddition = NeedsGuard(subject.Observation) || NeedsProbe(subject);
+        return onlyWaits && hasAddition && IsChangedByCommand(subject.Workload)
+            ? verdict with
+            {
+                Fix = SuggestChange(subject),
+            }
+            : verdict;
+    }
+
+    private static Suggestion.Change SuggestChange(CheckSubject subject) =>
+        new($"{NeedsGuard(subject.Observation):-StartGuard}{NeedsProbe(subject):-ReadyWhenVoting}");
+
+    // For other tools, the command only returns a patch.
+    private static bool IsChangedByCommand(ObservedWorkload workload) =>
+        workload.DeploymentTool is null || workload.IsPlainChartRelease;
+
+    private static bool NeedsGuard(PetSetObservation set) => LacksGuard(set) && CanRunGuard(set);
 
     private static bool LacksGuard(PetSetObservation set) => set.CanDropWrites && !set.Workload.HasStartGuard;
 
