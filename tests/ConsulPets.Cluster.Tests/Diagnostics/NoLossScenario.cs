@@ -3,6 +3,8 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Changes that give servers new volumes or other data, and lose nothing.</summary>
 public sealed class NoLossScenario
 {
+    private const string RecordName = "consulpets.io/data-identity";
+
     internal static readonly string WithMesh = SetMesh("$true");
     internal static readonly string WithoutMesh = SetMesh("$false");
 
@@ -19,6 +21,33 @@ public sealed class NoLossScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void First_claims_within_minutes_are_no_loss(ClusterKind cluster) =>
         AssertLateStartIsNoLoss(cluster, "persistentvolumeclaims");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    public void Export_in_another_namespace_is_no_loss_even_with_the_record_of_the_original(ClusterKind cluster)
+    {
+        using var original = new TestNamespace(cluster, "original");
+        using var elsewhere = new TestNamespace(cluster, "elsewhere");
+        using Shell shell = original.OperatorShell();
+        using Shell copy = elsewhere.OperatorShell();
+        SetMode.AllowUnsecuredSets(shell);
+        shell.Bootstrap("consul", $"-Replicas 1 {WithMesh}");
+        string record = ReadRecord(original);
+
+        new Kubectl(elsewhere).Run("apply -f -", $"{shell.One("Export-ConsulPetSet consul @kube -IncludeSecret")}");
+        copy.WaitUntilStable();
+        copy.AssertNoLoss();
+
+        // 'kubectl get --output yaml' copies the record.
+        new Kubectl(elsewhere).Run(["annotate", "statefulset", "consul", $"{RecordName}={record}"]);
+        copy.AssertNoLoss();
+
+        copy.Ok("Set-ConsulKey precious kept @kube");
+        Assert.NotEqual(record, ReadRecord(elsewhere));
+        copy.AssertNoLoss();
+
+        static string ReadRecord(TestNamespace ns) =>
+            ns.Api.Get("statefulsets", "consul").At("metadata.annotations").GetProperty(RecordName).GetString()!;
+    }
 
     /// <summary>Waits until a new claim can no longer be one of the first claims of the set.</summary>
     internal static void WaitUntilFirstClaimsAreDue(TestNamespace ns, string set = "consul") =>
