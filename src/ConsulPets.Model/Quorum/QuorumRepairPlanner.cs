@@ -466,7 +466,7 @@ internal static class QuorumRepairPlanner
         PlanRefusal refusal = PlanRefusal.Suggest(
             set.Workload,
             ErrorId.ServersCanReturn,
-            $"The majority of the servers of '{set.Workload.Name}' is not permanently lost. {diagnosis.Detail}",
+            $"The majority of the servers of '{set.Workload.Name}' may still return. {diagnosis.Detail}",
             (diagnosis.Purpose, diagnosis.Fix)
         );
         return refusal with { Advice = refusal.Advice + $". {LostDataAdvice}" };

@@ -120,7 +120,10 @@ internal sealed record CheckInput(PetSetObservation Observation, CollectedEviden
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
-        OperationState state = Given.State(kind, new WorkloadShape(from, 0, false, "template"), from, to);
+        OperationState state = Given.State(kind, new WorkloadShape(from, 0, false, "template"), from, to) with
+        {
+            NamedServers = kind == OperationKind.Reset ? ["consul-1"] : null,
+        };
         return WithObservation(observation =>
             observation.Workload(workload => workload with { HasOperation = true, Operation = state })
         );

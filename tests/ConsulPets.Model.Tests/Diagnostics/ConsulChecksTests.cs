@@ -175,6 +175,20 @@ public class ConsulChecksTests
             "The operation cannot continue without a leader.",
             "Update-ConsulServerCertificate consul"
         ),
+        ["interrupted reset without a majority"] = (
+            static a =>
+                a.WithObservation(static _ =>
+                        GivenServers.Leaderless(
+                            3,
+                            GivenServers.Survivor("consul-0", voters: ["consul-0", "consul-1", "consul-2"])
+                        )
+                    )
+                    .Unfinished(OperationKind.Reset, from: 3, to: 3),
+            "Operation",
+            CheckResult.Warning,
+            "The operation cannot continue without a leader.",
+            "Get-ConsulPet -PetSet consul"
+        ),
         ["interrupted suspend"] = (
             static a => a.Unfinished(OperationKind.Suspend, from: 5, to: 0),
             "Operation",

@@ -125,7 +125,8 @@ public class LeaderDiagnosisTests
         ["gossip has forgotten missing voters"] = (
             Leaderless(2, Survivor("consul-0", voters: Three) with { Members = [] }, Empty("consul-1")),
             LeaderLoss.ServersCanReturn,
-            "data: id-of-consul-1, id-of-consul-2.",
+            "No known server has these node IDs of voters: id-of-consul-1, id-of-consul-2. "
+                + "Such a voter may have lost its volume, or may still return. See -LostServer in",
             "Get-ConsulPet -PetSet consul"
         ),
         ["the claims of silent servers are not known"] = (

@@ -39,9 +39,16 @@ internal static class OperationChecks
             ? $"{operation} is paused after {canary}, as its command requested. "
                 + $"Continue it only if that server works as expected.{undoAdvice}"
             : $"{operation} is in progress, or was interrupted.";
-        if (!subject.HasLeader && ConsulChecks.CheckLeader(subject).Fix is { MakesChanges: true } leaderFix)
+        if (!subject.HasLeader && ConsulChecks.CheckLeader(subject).Fix is { } leaderFix)
         {
-            return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", leaderFix);
+            // Other operations can start the missing voters.
+            bool waitsForVoters =
+                workload.Operation is { Kind: OperationKind.Reset }
+                && subject.Diagnosis is { Loss: LeaderLoss.ServersCanReturn };
+            if (leaderFix.MakesChanges || waitsForVoters)
+            {
+                return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", leaderFix);
+            }
         }
 
         return workload switch

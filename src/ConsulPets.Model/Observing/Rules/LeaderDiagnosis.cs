@@ -175,6 +175,14 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
             return new LeaderDiagnosis(LeaderLoss.ServersCanReturn, detail, "start them", new Suggestion.Resize(size));
         }
 
+        if (survivors.AreOnlyNodeIdsKnown)
+        {
+            detail =
+                $"{voters} No known server has these node IDs of voters: {Phrases.List(survivors.RecoverableServers)}. "
+                + "Such a voter may have lost its volume, or may still return. "
+                + "See -LostServer in docs/runbooks/no-leader.md.";
+        }
+
         var showServers = new Suggestion.Show($"Get-ConsulPet -PetSet {workload.Name}");
         return new LeaderDiagnosis(LeaderLoss.ServersCanReturn, detail, "find out why they do not run", showServers);
     }

@@ -46,6 +46,9 @@ internal sealed class Survivors
     /// </summary>
     public IReadOnlyList<string> RecoverableServers { get; }
 
+    /// <summary>Whether none of the <see cref="RecoverableServers"/> has a known name.</summary>
+    public bool AreOnlyNodeIdsKnown => !RecoverableServers.Except(FindMissingVoterIds()).Any();
+
     /// <summary>
     /// The size that starts the voters that were scaled away, on their volumes. Null if there are none, so that a
     /// larger set does not help.
