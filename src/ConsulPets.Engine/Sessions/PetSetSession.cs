@@ -110,12 +110,14 @@ internal sealed class PetSetSession : IDisposable
     /// <param name="workload">
     /// The current set, which can have other credentials than when the session was opened.
     /// </param>
+    /// <param name="environmentToken">The token if neither the command nor the session has one.</param>
     public AgentConnection ConnectTo(
         KubernetesApi api,
         ObservedWorkload workload,
         ObservedPod pod,
         string? token,
-        bool skipVerification = false
+        bool skipVerification = false,
+        string? environmentToken = null
     )
     {
         if (!IsOpen)
@@ -124,8 +126,8 @@ internal sealed class PetSetSession : IDisposable
         }
 
         var credentials = new PetSetCredentials(api, workload);
-        bool isFromEnvironment = token is null && !request.IsTokenSpecified;
-        token ??= request.Token;
+        bool isFromEnvironment = token is null && (request.Token is null || !request.IsTokenSpecified);
+        token ??= request.Token ?? environmentToken;
         AgentConnection agent =
             request.Via == ConsulRoute.ApiProxy
                 ? AgentConnection.ThroughApiServer(api, Namespace, pod, token, credentials, request.IsViaSpecified)

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Sessions;
 /// set, otherwise through the API server's Pod proxy.
 /// </summary>
 /// <param name="token">The command's own ACL token.</param>
-/// <param name="defaultToken">The token if there is no session; null for the token in the set's Secret.</param>
+/// <param name="defaultToken">The token unless a session has one; null for the token in the set's Secret.</param>
 internal sealed class SessionRoute(
     KubernetesApi api,
     Guid owner,
@@ -75,17 +75,15 @@ internal sealed class SessionRoute(
             );
         }
 
+        // An empty token is no secret, and must not turn into the management token.
+        bool isWithheld = token is not null || (defaultToken is not "" && IsUntrustedNamespace(workload.Namespace));
+        string? environmentToken = isWithheld ? null : defaultToken;
         if (FindSession(workload) is { } activeSession)
         {
-            return activeSession.ConnectTo(api, workload, pod, token, skipVerification);
+            return activeSession.ConnectTo(api, workload, pod, token, skipVerification, environmentToken);
         }
 
-        string? aclToken = token;
-        if (aclToken is null && !IsUntrustedNamespace(workload.Namespace))
-        {
-            aclToken = defaultToken;
-        }
-
+        string? aclToken = token ?? environmentToken;
         PetSetCredentials setCredentials = credentials.GetOrAdd(
             (workload.Uid, workload.Credentials),
             static (_, set) => new PetSetCredentials(set.api, set.workload),

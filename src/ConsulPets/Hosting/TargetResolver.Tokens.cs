@@ -30,10 +30,10 @@ internal sealed partial class TargetResolver
     /// <param name="address">Null for a pet set.</param>
     public string? FindToken(string? address = null)
     {
-        // An empty token belongs to no address, and must not turn into the management token of a pet set.
-        bool isForTarget =
-            ConsulAddress.IsEnvironmentFor(address) || (address is null && ConsulAddress.FindReadableToken() is "");
-        bool usesEnvironment = !IgnoresTokenInEnvironment && !SearchesAllNamespaces && isForTarget;
+        // An empty token is no secret, and must not turn into the management token of a pet set.
+        bool isEmptyForSet = address is null && ConsulAddress.FindReadableToken() is "";
+        bool isForTarget = !SearchesAllNamespaces && ConsulAddress.IsEnvironmentFor(address);
+        bool usesEnvironment = !IgnoresTokenInEnvironment && (isForTarget || isEmptyForSet);
         return FindSpecifiedToken() ?? (usesEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
     }
 
@@ -77,11 +77,12 @@ internal sealed partial class TargetResolver
     public SessionRequest CreateSessionRequest(ClusterConnection cluster, ObservedWorkload set)
     {
         bool isDiscovered = IsDiscoveredNamespace(cluster.Api.Connection, set.Namespace);
+        string? token = isDiscovered && FindToken() is not "" ? FindSpecifiedToken() : FindToken();
         return new SessionRequest(
             cluster.Api.Connection,
             set,
             ConsulRoute.ApiProxy,
-            isDiscovered ? FindSpecifiedToken() : FindToken(),
+            token,
             cmdlet.RunspaceId,
             ConsulTls.FromEnvironment(),
             OmitsPassword: isDiscovered || !ConsulAddress.IsEnvironmentFor(null)

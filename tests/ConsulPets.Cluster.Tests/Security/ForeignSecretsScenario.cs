@@ -96,7 +96,13 @@ public sealed class ForeignSecretsScenario
             Remove-Item Env:CONSUL_HTTP_TOKEN_FILE, Env:CONSUL_HTTP_ADDR
             "not set: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
 
+            $null = Connect-ConsulPetSet prod
+            $env:CONSUL_HTTP_TOKEN = ''
+            "empty in a session: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
             $env:CONSUL_HTTP_TOKEN = $limited
+            "limited in a session: $(Test-ConsulToken -PetSet prod -WriteKey billing/ -Quiet)"
+            Disconnect-ConsulPetSet -All
+
             "own: $(Show-Export)"
             Disconnect-ConsulPetSet -All
             $null = Connect-ConsulPetSet prod -Token $stronger
@@ -129,6 +135,8 @@ public sealed class ForeignSecretsScenario
             "empty file: TokenRequired.*",
             "empty file, address: TokenRequired.*",
             "not set: ok",
+            "empty in a session: TokenRequired.*",
+            "limited in a session: False",
             "own: ok, limited: True",
             "after a session: ok, limited: True",
             "other address: TokenRequired.*, limited: True",

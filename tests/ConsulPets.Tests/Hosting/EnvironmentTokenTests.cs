@@ -104,6 +104,14 @@ public sealed class EnvironmentTokenTests : FakeShellTest
         Assert.Equal(["of-the-set"], Sent("Get-ConsulPetSet -A @kube | Get-ConsulRaftPeer"));
     }
 
+    [Fact]
+    public void Empty_token_is_an_error_also_with_AllNamespaces()
+    {
+        using var variables = new EnvironmentVariables(("CONSUL_HTTP_TOKEN", " "));
+
+        Assert.Equal("TokenRequired", Shell.Run("Get-ConsulPet -A @kube").ErrorId);
+    }
+
     [Theory]
     [InlineData("-A", false)]
     [InlineData("-Namespace team", true)]
