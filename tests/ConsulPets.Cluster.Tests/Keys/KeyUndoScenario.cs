@@ -63,12 +63,16 @@ public sealed class KeyUndoScenario
         using Shell shell = Start(ns, "a: 1");
         string address = $"{shell.Servers()["consul-0"].Text("PodIP")}:8500";
         string otherCopy = Overwrite($"Import-ConsulKey $file -Prefix k -Address {address}");
+        string otherPrefixCopy = FindUndo(
+            shell.Show("Set-ConsulKey other/a 2 @kube; Import-ConsulKey $file -Prefix other @kube")
+        ).Copy;
 
         string[] copies = [.. Enumerable.Range(0, 12).Select(_ => Overwrite(Import))];
 
         Assert.Equal(copies[2..], copies.Where(File.Exists));
         Assert.True(File.Exists(otherCopy));
-        Array.ForEach([otherCopy, .. copies], File.Delete);
+        Assert.True(File.Exists(otherPrefixCopy));
+        Array.ForEach([otherCopy, otherPrefixCopy, .. copies], File.Delete);
 
         string Overwrite(string import) => FindUndo(shell.Show($"Set-ConsulKey k/a 2 @kube; {import}")).Copy;
     }

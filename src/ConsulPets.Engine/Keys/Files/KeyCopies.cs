@@ -5,15 +5,15 @@ using ConsulPets.Engine.Snapshots;
 
 namespace ConsulPets.Engine.Keys;
 
-/// <summary>The exports that keep what an import overwrites or deletes in one target.</summary>
+/// <summary>The exports that keep what an import overwrites or deletes below one prefix of a target.</summary>
 /// <param name="requestedPath">A new file or a folder. Null for a folder of the current user.</param>
-internal sealed class KeyCopies(DataSource target, string? requestedPath)
+internal sealed class KeyCopies(DataSource target, string? prefix, string? requestedPath)
 {
     private const int KeptCopies = 10;
     private const string PathAdvice =
         "Specify a new file or a folder with -PreviousPath. To import without a copy, use -SkipCopy.";
 
-    private readonly string fileStart = GetFileStart(target);
+    private readonly string fileStart = GetFileStart(target, prefix);
 
     public string Destination { get; } = requestedPath ?? SnapshotFile.UserFolder;
 
@@ -83,9 +83,9 @@ internal sealed class KeyCopies(DataSource target, string? requestedPath)
     }
 
     // Pet sets in different clusters often have the same name.
-    private static string GetFileStart(DataSource target)
+    private static string GetFileStart(DataSource target, string? prefix)
     {
-        string identity = $"{target.Cluster?.Api.Connection.Server} {target.Name}";
+        string identity = $"{target.Cluster?.Api.Connection.Server} {target.Name} {prefix?.Trim('/')}";
         string hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 4);
         string name = target.Set is { Workload: var set } ? $"{set.Namespace}-{set.Name}" : "address";
         return $"{name}-{hash.ToLowerInvariant()}-keys-";

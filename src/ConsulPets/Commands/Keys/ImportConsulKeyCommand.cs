@@ -72,7 +72,8 @@ public sealed class ImportConsulKeyCommand : KeySourceCmdlet
             return null;
         }
 
-        var copies = new KeyCopies(target, PreviousPath is null ? null : await ResolvePathAsync(PreviousPath));
+        string? path = PreviousPath is null ? null : await ResolvePathAsync(PreviousPath);
+        var copies = new KeyCopies(target, Prefix, path);
         copies.CheckDestination();
         AddPlanNote($"The keys that the import overwrites or deletes are first saved to {copies.Destination}");
         return copies;
