@@ -19,6 +19,9 @@ public sealed class HelmGuardScenario
         new HelmRelease(ns, isSecured: false).Install(shell);
         Assert.Contains(Note, shell.Show($"{Update} -Label @{{ run = 'first' }} -WhatIf"), StringComparison.Ordinal);
 
+        // The rollback of an incomplete update does not count as a removal.
+        shell.Ok($"{Update} -Label @{{ run = 'canary' }} -Canary");
+        shell.Ok($"Undo-ConsulPetSet {HelmRelease.Set} @kube");
         shell.Ok($"{Update} -Label @{{ run = 'first' }}");
 
         Assert.All(HelmRelease.Servers, server =>

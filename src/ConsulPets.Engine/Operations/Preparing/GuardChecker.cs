@@ -6,16 +6,17 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Finds out whether servers can get a start guard that the user has not asked for.</summary>
 internal sealed class GuardChecker(ClusterConnection cluster)
 {
-    /// <summary>Returns whether a set without the guard had it in an earlier revision.</summary>
+    /// <summary>Returns whether a set without the guard had it before, except in an update that has failed.</summary>
     public async Task<bool> WasRemovedAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
         );
-        return revisions.Any(static revision =>
-            revision.Find("data", "spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null
-        );
+        return revisions
+            .Where(revision => !workload.IncompleteRevisions.Contains(revision.Name()))
+            .Select(static revision => revision.Find("data", "spec", "template", "metadata", "annotations"))
+            .Any(static annotations => annotations?.Find(ServerStart.Annotation) is not null);
     }
 
     /// <summary>Tries the image in a Pod. The caller holds the Lease.</summary>
