@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Sessions;
 
 namespace ConsulPets.Engine.Backups;
 
@@ -23,6 +24,37 @@ internal sealed class IdentityRecorder(ClusterConnection cluster, string namespa
         workload is { Kind: PetSetKind.StatefulSet, RecordedIdentity: null }
             ? new IdentityRecorder(cluster, workload.Namespace, workload.Name).RecordAsync(cancellationToken)
             : Task.CompletedTask;
+
+    /// <summary>
+    /// Records only with a management token, or without ACLs. A token for keys cannot read what the record needs, and
+    /// Consul would log each denied request as an error.
+    /// </summary>
+    /// <param name="isTokenOfUser">False if the command uses the token in the set's Secret.</param>
+    public static async Task RecordAfterKeysAsync(
+        DataSource source,
+        bool isTokenOfUser,
+        CancellationToken cancellationToken
+    )
+    {
+        if (source is not { Cluster: { } cluster, Set.Workload: { RecordedIdentity: null } workload })
+        {
+            return;
+        }
+
+        if (isTokenOfUser && ExportRules.CanHaveAcls(source.Consul))
+        {
+            (_, AclToken? token) = await cluster.ReadOptionalAsync(
+                source.Agent.DescribeOwnTokenAsync,
+                cancellationToken
+            );
+            if (token is not { IsManagement: true })
+            {
+                return;
+            }
+        }
+
+        await RecordAsync(cluster, workload, cancellationToken);
+    }
 
     public async Task RecordAsync(CancellationToken cancellationToken)
     {

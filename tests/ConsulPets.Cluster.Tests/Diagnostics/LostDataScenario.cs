@@ -118,6 +118,26 @@ public sealed class LostDataScenario(ITestOutputHelper output)
         );
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    public void Change_of_a_key_records_the_data_if_the_specified_token_is_a_management_token(ClusterKind cluster)
+    {
+        const string Annotation = "consulpets.io/data-identity";
+        using var ns = new TestNamespace(cluster, "keyrecord");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", $"-Replicas 1 -Secure {NoLossScenario.WithMesh}");
+        shell.Ok("$global:limited = (New-ConsulToken shop @kube -WriteKey shop/).Token");
+        shell.Ok("$global:management = (Invoke-ConsulApi acl/token/self @kube).SecretID");
+        new Kubectl(ns).Run($"annotate statefulset consul {Annotation}-");
+
+        shell.Ok("Set-ConsulKey shop/a 1 @kube -Token $limited");
+        Assert.False(IsRecorded());
+        shell.Ok("Set-ConsulKey shop/a 2 @kube -Token $management");
+        Assert.True(IsRecorded());
+
+        bool IsRecorded() =>
+            ns.Api.Get("statefulsets", "consul").At("metadata.annotations").TryGetProperty(Annotation, out _);
+    }
+
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true)]
     public void Change_records_the_data_of_a_release_and_Helm_keeps_the_record(ClusterKind cluster)
     {

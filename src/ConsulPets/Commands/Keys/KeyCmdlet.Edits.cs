@@ -77,7 +77,7 @@ public abstract partial class KeyCmdlet
         await WriteKeysAsync(editors);
         foreach (DataSource source in changedSources)
         {
-            await RecordIdentityAsync(source);
+            await IdentityRecorder.RecordAfterKeysAsync(source, Resolver.FindToken() is not null, StopToken);
         }
 
         // An error and a later command can stop the pipeline, so both come after the last write.
@@ -92,12 +92,6 @@ public abstract partial class KeyCmdlet
             await WriteErrorAsync(error);
         }
     }
-
-    // A token for keys cannot read what the record needs, and Consul would log each denied request as an error.
-    private Task RecordIdentityAsync(DataSource source) =>
-        source is { Cluster: { } cluster, Set: { } set } && Resolver.FindToken() is null
-            ? IdentityRecorder.RecordAsync(cluster, set.Workload, StopToken)
-            : Task.CompletedTask;
 
     private async Task WriteKeysAsync(List<KeyEditor> editors)
     {
