@@ -20,13 +20,7 @@ internal sealed class CatalogFactReader(EvidenceStore page, ServiceReads reads, 
 
     public async Task<IReadOnlyList<Fact>> ReadAsync()
     {
-        string?[] names =
-        [
-            .. pod.ConsulNames,
-            .. pod.Services ?? [],
-            .. ServicePodFinder.NameLabels.Select(pod.Labels.GetValueOrDefault),
-        ];
-        string name = names.OfType<string>().FirstOrDefault(pod.Id.Name);
+        string name = pod.ServiceName;
         CatalogInstance[] instances = await ReadInstancesAsync(name);
         CatalogInstance[] ownInstances = [.. instances.Where(pod.Owns)];
         Add("Registration", $"{name}: {Summarize(instances)}, {ownInstances.Length} of this Pod");

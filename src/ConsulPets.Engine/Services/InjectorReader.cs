@@ -25,8 +25,7 @@ internal sealed class InjectorReader(ServiceReads reads)
             webhook = await reader.ReadAsync(pod.Id.Namespace, pod.Labels, reads.StopToken);
         }
 
-        // Older versions ignore the filter.
-        if (service.WaitingPod is not { Id: var id } || !reads.HasMinVersion(1, 14))
+        if (service.WaitingPod is not { Id: var id })
         {
             return new InjectionFacts(webhook, []);
         }
@@ -34,8 +33,7 @@ internal sealed class InjectorReader(ServiceReads reads)
         string filter =
             $"ServiceKind == `` and ServiceMeta[`pod-name`] == `{id.Name}` "
             + $"and ServiceMeta[`k8s-namespace`] == `{id.Namespace}`";
-        string[] names = await reads.ListServiceNamesAsync($"?filter={Uri.EscapeDataString(filter)}");
-        return new InjectionFacts(webhook, names);
+        return new InjectionFacts(webhook, await reads.ListServiceNamesAsync(filter));
     }
 
     public async Task<Dictionary<ResourceKind, Result<MeshResource[]>>> ReadResourcesAsync(

@@ -25,7 +25,7 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
         // Older versions ignore the name, and would return all tokens.
         Result<LoginToken[]> tokens =
             hasLogins && reads.HasMinVersion(1, 17)
-                ? await reads.ReadLargeAsync(ReadServiceTokensAsync)
+                ? await reads.ReadLargeAsync(static sizes => sizes.Service, ReadServiceTokensAsync)
                 : ServiceLogins.None.Tokens;
         MeshPod[] podsWithoutToken = tokens.IfRead() is { } serviceTokens ? FindPodsWithoutToken(serviceTokens) : [];
         List<string?> accessors = [logs.FindDenial(service).Denial?.Accessor];

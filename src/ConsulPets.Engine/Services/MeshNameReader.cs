@@ -14,18 +14,6 @@ internal sealed class MeshNameReader(ServiceReads reads)
         return new MeshNames(destinationName, sourceName);
     }
 
-    private async Task<string[]> ListNamesAsync(string address)
-    {
-        // Older versions ignore the filter.
-        if (!reads.HasMinVersion(1, 14))
-        {
-            return [];
-        }
-
-        string filter = $"ServiceAddress == `{address}` and ServiceKind != `connect-proxy`";
-        return await reads.ListServiceNamesAsync($"?filter={Uri.EscapeDataString(filter)}");
-    }
-
     private async Task<string?> FindNameAsync(UnproxiedInstance? instance)
     {
         if (instance is null)
@@ -36,7 +24,8 @@ internal sealed class MeshNameReader(ServiceReads reads)
         IReadOnlyList<string> names = instance.Pod?.ConsulNames ?? [];
         if (names.Count == 0)
         {
-            names = await ListNamesAsync(instance.Address);
+            string filter = $"ServiceAddress == `{instance.Address}` and ServiceKind != `connect-proxy`";
+            names = await reads.ListServiceNamesAsync(filter);
         }
 
         foreach (string name in names.Except([instance.Service]).Take(MaxNames))

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
@@ -27,7 +28,7 @@ internal static class NetworkPolicyReader
         return new NetworkPolicy(
             policy.Namespace(),
             policy.Name(),
-            PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default),
+            NetworkFacts.GetPodSelector(policy),
             ParseRules("Ingress", "ingress", "from"),
             ParseRules("Egress", "egress", "to")
         );

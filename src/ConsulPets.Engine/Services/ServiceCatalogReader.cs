@@ -57,8 +57,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
     // An application that registers itself can choose any name, and catalog sync can add a prefix.
     private async Task<IEnumerable<string>> FindOtherNamesAsync(ServicePod owner)
     {
-        // Older versions ignore the filter.
-        if (owner.Address is null || !reads.HasMinVersion(1, 14))
+        if (owner.Address is null)
         {
             return owner.SyncNames;
         }
@@ -66,7 +65,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
         string filter =
             $"ServiceAddress == `{owner.Address}` or (ServiceMeta[`{ServiceJson.SyncedPodKey}`] == "
             + $"`{owner.Id.Name}` and ServiceMeta[`{ServiceJson.SyncedNamespaceKey}`] == `{owner.Id.Namespace}`)";
-        string[] names = await reads.ListServiceNamesAsync($"?filter={Uri.EscapeDataString(filter)}");
+        string[] names = await reads.ListServiceNamesAsync(filter);
         return names.Take(1).Union(owner.SyncNames);
     }
 
@@ -95,6 +94,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
 
     private Task<Result<string[]>> ReadPublicIdsAsync(string name, string node) =>
         reads.ReadLargeAsync(
+            static sizes => sizes.Service,
             async (agent, cancellationToken) =>
             {
                 JsonElement[] instances = await agent.ReadInstancesAnonymouslyAsync(name, node, cancellationToken);
@@ -117,6 +117,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
         }
 
         Result<string> result = await reads.ReadLargeAsync(
+            static sizes => sizes.Service,
             (agent, cancellationToken) => agent.ReadCheckOutputAsync(worstCheck.Id, cancellationToken),
             server
         );

@@ -100,15 +100,12 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return Report(nameFault);
         }
 
-        string?[] names =
-        [
-            set.Pods.Any(server => server.Uid == pod.Id.Uid) ? "consul" : null,
-            pod.IsInfrastructure ? podId.Name : null,
-            .. pod.ConsulNames,
-            .. pod.Services ?? [],
-            .. ServicePodFinder.NameLabels.Select(label => json.TextOrNull("metadata", "labels", label)),
-        ];
-        string name = names.OfType<string>().FirstOrDefault(podId.Name);
+        string name = pod.IsInfrastructure ? podId.Name : pod.ServiceName;
+        if (set.Pods.Any(server => server.Uid == pod.Id.Uid))
+        {
+            name = "consul";
+        }
+
         return await CheckServiceAsync(
             reads,
             name,

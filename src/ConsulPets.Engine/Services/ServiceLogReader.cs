@@ -17,43 +17,33 @@ internal sealed class ServiceLogReader(ServiceReads reads)
     public async Task<ServiceLogs> ReadAsync(ServiceState service, bool areAclsOff)
     {
         IEnumerable<ObservedPod> servers = reads.Set.Pods.Where(pod => pod.Running && pod.Ready && !areAclsOff);
-        Task<Result<Denial[]>[]> serverDenials = Task.WhenAll(servers.Select(ReadDenialsAsync));
-        ServicePod[] pods =
-        [
-            .. service
-                .Pods.Found.Where(static pod => pod is { Problem: not null, IsTerminating: false })
-                .Union(service.UnregisteredPods)
-                .Take(MaxPods),
-        ];
-        Task<PodExplanation?> explanation = ExplainUnreadyPodAsync(service);
-        Result<List<Line>>[] logs = await Task.WhenAll(
-            pods.Select(pod =>
-                reads.Store.TryAsync(token => ReadLinesAsync(pod.Id.Namespace, pod.Id.Name, pod.Container, token))
-            )
+        Task<Result<Denial[]>[]> serverDenials = Task.WhenAll(
+            servers.Select(server => ReadDenialsAsync(reads.Set.Workload.Namespace, server.Name, server.Container))
         );
-        var podDenials = new List<Denial>();
+        IEnumerable<ServicePod> pods = service
+            .Pods.Found.Where(static pod => pod is { State.Problem: not null, IsTerminating: false })
+            .Union(service.UnregisteredPods)
+            .Where(static pod => !pod.IsInjected)
+            .Take(MaxPods);
+        Task<PodExplanation?> explanation = ExplainUnreadyPodAsync(service);
+        IEnumerable<Denial>[] podDenials = await Task.WhenAll(pods.Select(pod => ReadOwnDenialsAsync(pod.State)));
+        return new ServiceLogs(await serverDenials, [.. podDenials.SelectMany(static list => list)], await explanation);
+    }
 
-        foreach ((ServicePod pod, Result<List<Line>> log) in pods.Zip(logs))
-        {
-            if (log.IfRead() is not { Count: > 0 } lines)
-            {
-                continue;
-            }
-
-            // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
-            // be about a file.
-            IEnumerable<Denial> denials = ParseDenials(lines)
-                .Where(denial => !pod.IsInjected && (denial.Permission is not null || denial.IsTokenUnknown));
-            podDenials.AddRange(denials.Select(denial => denial with { Sender = pod.Address }));
-        }
-
-        return new ServiceLogs(await serverDenials, podDenials, await explanation);
+    // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can be
+    // about a file.
+    private async Task<IEnumerable<Denial>> ReadOwnDenialsAsync(PodState pod)
+    {
+        Result<Denial[]> denials = await ReadDenialsAsync(pod.Namespace, pod.Name, pod.Container);
+        return (denials.IfRead() ?? [])
+            .Where(static denial => denial.Permission is not null || denial.IsTokenUnknown)
+            .Select(denial => denial with { Sender = pod.Address });
     }
 
     private async Task<PodExplanation?> ExplainUnreadyPodAsync(ServiceState service)
     {
         ServicePod[] livePods = [.. service.Pods.Found.Where(static pod => !pod.IsTerminating)];
-        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.Problem is not null);
+        IEnumerable<ServicePod> pods = livePods.Where(static pod => pod.State.Problem is not null);
         if (!livePods.Any(static pod => pod.IsReady))
         {
             pods = pods.Union(livePods);
@@ -66,22 +56,8 @@ internal sealed class ServiceLogReader(ServiceReads reads)
             : await new PodExplainer(reads.Cluster).ExplainAsync(state, reads.Set, reads.StopToken);
     }
 
-    private static Denial[] ParseDenials(List<Line> lines) =>
-        [.. lines.Select(static line => Denial.Parse(line.Text, line.Time)).OfType<Denial>()];
-
-    private Task<Result<Denial[]>> ReadDenialsAsync(ObservedPod server) =>
-        reads.Store.TryAsync(async token =>
-            ParseDenials(await ReadLinesAsync(reads.Set.Workload.Namespace, server.Name, server.Container, token))
-        );
-
-    private async Task<List<Line>> ReadLinesAsync(
-        string namespaceName,
-        string pod,
-        string container,
-        CancellationToken cancellationToken
-    )
+    private Task<Result<Denial[]>> ReadDenialsAsync(string namespaceName, string pod, string container)
     {
-        var lines = new List<Line>();
         (string, string?)[] options =
         [
             ("container", container),
@@ -89,16 +65,18 @@ internal sealed class ServiceLogReader(ServiceReads reads)
             ("sinceSeconds", MaxLogSeconds.ToString(CultureInfo.InvariantCulture)),
             ("tailLines", MaxLogLines.ToString(CultureInfo.InvariantCulture)),
         ];
-        await foreach (string line in reads.Cluster.Api.ReadLogAsync(namespaceName, pod, options, cancellationToken))
+        return reads.Store.TryAsync(async token =>
         {
-            if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
+            var denials = new List<Denial?>();
+            await foreach (string line in reads.Cluster.Api.ReadLogAsync(namespaceName, pod, options, token))
             {
-                lines.Add(new Line(time, text));
+                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
+                {
+                    denials.Add(Denial.Parse(text, time));
+                }
             }
-        }
 
-        return lines;
+            return denials.OfType<Denial>().ToArray();
+        });
     }
-
-    private sealed record Line(DateTimeOffset Time, string Text);
 }

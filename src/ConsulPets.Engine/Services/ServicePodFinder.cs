@@ -11,8 +11,6 @@ namespace ConsulPets.Engine.Services;
 /// </summary>
 internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalog)
 {
-    public static readonly string[] NameLabels = ["app.kubernetes.io/name", "app"];
-
     private const int MaxNameLookups = 20;
 
     // The API server searches all Pods for each address.
@@ -126,7 +124,8 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
             ? (origin.Namespace, RemoveSuffix(catalog.Name, $"-{origin.Namespace}"))
             : (instance.Pod?.Namespace, instance.KubernetesService ?? catalog.Name);
 
-    private static bool IsLiveOwner(ServicePod pod, CatalogInstance instance) => !pod.HasEnded && pod.Owns(instance);
+    private static bool IsLiveOwner(ServicePod pod, CatalogInstance instance) =>
+        !pod.State.HasEnded && pod.Owns(instance);
 
     // Another namespace can have an application with the same name that does not use these servers.
     private async Task<ServicePod[]> SelectRelatedPodsAsync(IGrouping<string, JsonElement> namespacePods)
@@ -225,7 +224,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
         // All parts of HashiCorp's chart have the label app=consul.
         return pods.Length > 0 || name == "consul"
             ? pods
-            : await ListPodsAsync(NameLabels.Select(label => (namespaceName, $"{label}={name}")));
+            : await ListPodsAsync(ServicePod.NameLabels.Select(label => (namespaceName, $"{label}={name}")));
     }
 
     private async Task<JsonElement[]> ListPodsAsync(IEnumerable<(string? Namespace, string Labels)> selectors)

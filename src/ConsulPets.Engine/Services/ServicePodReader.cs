@@ -24,11 +24,7 @@ internal sealed class ServicePodReader(PetSetObservation set)
         string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
             ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
         PodState state = stateReader.Read(pod);
-        return new ServicePod(
-            new(pod.Namespace(), pod.Name(), pod.Uid()),
-            pod.TextOrNull("spec", "serviceAccountName") ?? "default",
-            pod.TextOrNull("status", "podIP")
-        )
+        return new ServicePod(state, pod.TextOrNull("spec", "serviceAccountName") ?? "default")
         {
             Mesh = meshReader.Read(pod),
             HasSidecar = Sidecars.HasProxy(pod),
@@ -48,12 +44,7 @@ internal sealed class ServicePodReader(PetSetObservation set)
                 annotations.GetValueOrDefault($"{Prefix}consul-namespace") is not (null or "" or "default"),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             NonTcpPorts = [.. GetNonTcpPorts(containers)],
-            Created = pod.Created(),
-            IsReady = state.IsReady,
-            IsTerminating = state.HasEnded || state.IsDeleting,
-            HasEnded = state.HasEnded,
             HasLoginCommand = containers.Any(HasLoginCommand),
-            State = state,
             AgentFault = state.HasAgent ? FindAgentFault(pod) : null,
             Labels = labels,
         };

@@ -43,6 +43,8 @@ internal sealed class ServiceReaders(ServiceReads reads)
         store.AddComposite(Logs, _ => new ServiceLogReader(reads).ReadAsync(service, areAclsOff));
         store.AddComposite(CatalogNames, async _ => needsNames ? await reads.ListServiceNamesAsync() : null);
         store.AddComposite(Names, _ => new MeshNameReader(reads).ReadAsync(service, source));
+        bool isHidden = catalog.Instances.Count > 0 && catalog.PublicIds.IfRead() is [] && !catalog.IsInMesh(pods);
+        store.Add(DnsToken, FindDnsTokenAsync, applies: isHidden);
         if (service.LacksRegistration)
         {
             store.AddComposite(SetEvidence.Components, new ComponentReader(reads.Cluster, reads.Set).ReadAsync);
@@ -56,6 +58,12 @@ internal sealed class ServiceReaders(ServiceReads reads)
         }
 
         return new ServiceResults(service, await store.CollectAsync());
+    }
+
+    private async Task<string?> FindDnsTokenAsync(CancellationToken token)
+    {
+        var credentials = new PetSetCredentials(reads.Cluster.Api, reads.Set.Workload);
+        return await credentials.FindDnsTokenAsync(token) is null ? null : string.Empty;
     }
 
     private async Task<ServiceLogins> ReadLoginsAsync(ServiceState service, bool areAclsOff) =>

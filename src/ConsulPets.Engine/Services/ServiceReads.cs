@@ -9,11 +9,11 @@ namespace ConsulPets.Engine.Services;
 internal sealed class ServiceReads : IDisposable
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
+    private static readonly EvidenceKey<Answer> HasAmpleMemory = new("the memory of the server");
+    private static readonly EvidenceKey<Answer> ReportsFiltering = new("whether Consul reports what ACLs hide");
 
     private readonly SemaphoreSlim largeReadLock = new(1);
     private readonly ObservedPod server;
-    private readonly Lazy<Task<bool>> canReadDirectly;
-    private readonly Lazy<Task<bool>> reportsAclFiltering;
 
     /// <param name="asksLeader">Whether the results must be current. A follower can lack the last writes.</param>
     public ServiceReads(
@@ -30,11 +30,11 @@ internal sealed class ServiceReads : IDisposable
         Store.AddComposite(ServiceEvidence.Settings, _ =>
             ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings)
         );
-        Settings = Store.ReadAsync(ServiceEvidence.Settings);
-        reportsAclFiltering = new(CanDetectFilteringAsync);
-        canReadDirectly = new(() =>
-            new LargeReader(cluster, set).CanReadDirectlyAsync(server, static sizes => sizes.Catalog, StopToken)
-        );
+        Store.AddComposite(ReportsFiltering, async _ => new Answer(await CanDetectFilteringAsync()));
+        var reader = new LargeReader(cluster, set);
+        Store.AddComposite(HasAmpleMemory, async token => new Answer(
+            await reader.CanReadDirectlyAsync(server, static sizes => sizes.Catalog, token)
+        ));
     }
 
     public EvidenceStore Store { get; }
@@ -47,7 +47,7 @@ internal sealed class ServiceReads : IDisposable
 
     public CancellationToken StopToken => Store.StopToken;
 
-    public Task<Result<AccessSettings>> Settings { get; }
+    public Task<Result<AccessSettings>> Settings => Store.ReadAsync(ServiceEvidence.Settings);
 
     public bool HasMinVersion(int major, int minor)
     {
@@ -60,21 +60,16 @@ internal sealed class ServiceReads : IDisposable
         where T : class =>
         Store.TryAsync(async timeoutToken => parse(await Agent.LookUpAsync(path, permission, timeoutToken)));
 
-    /// <summary>Reads a list that grows with the instances of a service.</summary>
+    /// <summary>Reads a list that grows with the catalog, or fails if the server lacks the memory for it.</summary>
     /// <param name="pod">The server to ask, if only that one has the list.</param>
     public Task<Result<T>> ReadLargeAsync<T>(
+        Func<DataSizes, long> estimateBytes,
         Func<ConsulClient, CancellationToken, Task<T>> read,
         ObservedPod? pod = null
     )
         where T : class =>
-        Store.TryAsync(timeoutToken =>
-            SendLargeAsync(
-                pod ?? server,
-                agent => read(agent, timeoutToken),
-                static sizes => sizes.Service,
-                waitsForMemory: false,
-                timeoutToken
-            )
+        Store.TryAsync(token =>
+            SendLargeAsync(pod ?? server, agent => read(agent, token), estimateBytes, waitsForMemory: false, token)
         );
 
     /// <summary>Returns the instances without which no check can run, so it waits for memory.</summary>
@@ -113,31 +108,27 @@ internal sealed class ServiceReads : IDisposable
         );
 
     /// <summary>Returns the names in the catalog, or none if they cannot be read.</summary>
-    public async Task<string[]> ListServiceNamesAsync(string query = "")
+    /// <param name="filter">An expression for the instances. Consul before 1.14 would ignore it.</param>
+    public async Task<string[]> ListServiceNamesAsync(string? filter = null)
     {
-        Result<string[]> names = await Store.TryAsync(timeoutToken =>
-            SendLargeAsync(
-                server,
-                agent => ReadNamesAsync(agent, timeoutToken),
-                static sizes => sizes.Catalog / 4,
-                waitsForMemory: false,
-                timeoutToken
-            )
-        );
-        return names.IfRead() ?? [];
-
-        async Task<string[]> ReadNamesAsync(ConsulClient agent, CancellationToken timeoutToken)
+        if (filter is not null && !HasMinVersion(1, 14))
         {
-            JsonElement services = await agent.LookUpAsync($"catalog/services{query}", "service:read", timeoutToken);
-            return [.. services.Map().Keys];
+            return [];
         }
+
+        string path = filter is null ? "catalog/services" : $"catalog/services?filter={Uri.EscapeDataString(filter)}";
+        Result<Dictionary<string, string>> services = await ReadLargeAsync(
+            static sizes => sizes.Catalog / 4,
+            async (agent, token) => (await agent.LookUpAsync(path, "service:read", token)).Map()
+        );
+        return services.IfRead()?.Keys.ToArray() ?? [];
     }
 
     /// <summary>Reads a list that concerns many services, and waits for memory.</summary>
     public Task<Result<CatalogList>> ReadCatalogListAsync(string path, Func<DataSizes, long> estimateBytes) =>
         TolerantRead.RunAsync<CatalogList>(async () =>
         {
-            bool canDetectFiltering = await reportsAclFiltering.Value;
+            Answer reportsFiltering = await Store.GetAsync(ReportsFiltering);
             (JsonElement list, bool isFiltered) = await SendLargeAsync(
                 server,
                 agent => agent.ReadCatalogListAsync(path, StopToken),
@@ -145,7 +136,7 @@ internal sealed class ServiceReads : IDisposable
                 waitsForMemory: true,
                 StopToken
             );
-            return new CatalogList(list, canDetectFiltering && !isFiltered);
+            return new CatalogList(list, reportsFiltering.IsYes && !isFiltered);
         });
 
     public void Dispose() => largeReadLock.Dispose();
@@ -158,7 +149,7 @@ internal sealed class ServiceReads : IDisposable
         CancellationToken cancellationToken
     )
     {
-        Task<bool> canDetectFiltering = reportsAclFiltering.Value;
+        Task<Answer> reportsFiltering = Store.GetAsync(ReportsFiltering);
         try
         {
             (JsonElement list, bool isFiltered) = await SendLargeAsync(
@@ -172,7 +163,7 @@ internal sealed class ServiceReads : IDisposable
             [
                 .. list.Items().Select(entry => ServiceJson.ParseInstance(entry, Set.Consul!.Datacenter)),
             ];
-            return new InstanceList(instances, IsComplete: await canDetectFiltering && !isFiltered, isFiltered);
+            return new InstanceList(instances, IsComplete: (await reportsFiltering).IsYes && !isFiltered, isFiltered);
         }
         catch (ConsulPetsException exception) when (exception.IsBadRequest)
         {
@@ -195,7 +186,7 @@ internal sealed class ServiceReads : IDisposable
         CancellationToken cancellationToken
     )
     {
-        if (await canReadDirectly.Value)
+        if ((await Store.GetAsync(HasAmpleMemory)).IsYes)
         {
             return await read(Cluster.Agent(Set.Workload, pod));
         }
@@ -215,8 +206,7 @@ internal sealed class ServiceReads : IDisposable
     private async Task<bool> CanDetectFilteringAsync()
     {
         // Without ACLs, a server logs a request for the token as an error.
-        Result<AccessSettings> settings = await Settings;
-        if (settings.IfRead() is { HasAcls: false })
+        if (await Store.FindAsync(ServiceEvidence.Settings) is { HasAcls: false })
         {
             return true;
         }
@@ -224,6 +214,8 @@ internal sealed class ServiceReads : IDisposable
         // A token that sees no member sees no node, and does not show the version of the servers.
         return Set.Consul!.Members.Count > 0 && await Agent.CanDetectFilteringAsync(Set.Consul.Members, StopToken);
     }
+
+    private sealed record Answer(bool IsYes);
 }
 
 /// <param name="IsComplete">Whether ACLs are known to hide no instance.</param>

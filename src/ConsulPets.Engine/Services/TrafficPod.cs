@@ -49,7 +49,7 @@ internal static class TrafficPod
         ApplicationPod.Restrict(pod, caller ?? template, hasAssignedUser);
         if (caller is not null)
         {
-            AdaptToCaller(pod["spec"]!.AsObject(), caller.Value, workload);
+            AdaptToCaller(pod, caller.Value, workload);
         }
 
         return Sidecars.DisableInjection(pod);
@@ -80,31 +80,21 @@ internal static class TrafficPod
         return results;
     }
 
-    private static void AdaptToCaller(JsonObject spec, JsonElement caller, ObservedWorkload workload)
+    private static void AdaptToCaller(JsonObject pod, JsonElement caller, ObservedWorkload workload)
     {
-        JsonElement callerSpec = caller.GetProperty("spec");
-        CopyFields("dnsPolicy", "dnsConfig", "hostAliases");
-
-        // On the network of the node, ClusterFirst means the DNS settings of the node.
-        if (callerSpec.Is("hostNetwork") && callerSpec.Text("dnsPolicy") == "ClusterFirst")
+        ApplicationPod.CopyDnsSettings(pod, caller.GetProperty("spec"));
+        if (caller.Namespace() == workload.Namespace)
         {
-            spec["dnsPolicy"] = "Default";
+            return;
         }
 
-        if (caller.Namespace() != workload.Namespace)
+        JsonObject spec = pod["spec"]!.AsObject();
+        spec.Remove("serviceAccountName");
+        spec.Remove("priorityClassName");
+        spec.Remove("imagePullSecrets");
+        if (caller.Find("spec", "imagePullSecrets") is { } secrets)
         {
-            spec.Remove("serviceAccountName");
-            spec.Remove("priorityClassName");
-            spec.Remove("imagePullSecrets");
-            CopyFields("imagePullSecrets");
-        }
-
-        void CopyFields(params string[] fields)
-        {
-            foreach ((string field, JsonNode? value) in callerSpec.Copy(fields))
-            {
-                spec[field] = value!.DeepClone();
-            }
+            spec["imagePullSecrets"] = JsonArray.Create(secrets);
         }
     }
 }

@@ -19,8 +19,6 @@ internal enum ServiceCheckName
 /// <summary>The checks of Test-ConsulService.</summary>
 internal static class ServiceChecks
 {
-    private static readonly CheckResult[] ResultOrder = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
-
     /// <summary>Returns a result for each check, starting with the earliest check that fails.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceResults results)
     {
@@ -57,7 +55,7 @@ internal static class ServiceChecks
         return
         [
             .. checks
-                .OrderBy(static check => GetResultRank(check.Verdict.Result))
+                .OrderByDescending(static check => GetSeverity(check.Verdict.Result))
                 .ThenBy(check => GetPosition(check.Name, check.Verdict, results))
                 .Select(check => CreateResult(check.Name, check.Verdict, results.Service.Set)),
         ];
@@ -116,11 +114,9 @@ internal static class ServiceChecks
         return LogTail.Quote(string.Join(' ', lines));
     }
 
-    private static int GetResultRank(CheckResult result)
-    {
-        int index = Array.IndexOf(ResultOrder, result);
-        return index >= 0 ? index : ResultOrder.Length;
-    }
+    // Passed and skipped checks keep the order of the path.
+    private static CheckResult GetSeverity(CheckResult result) =>
+        result == CheckResult.Skipped ? CheckResult.Passed : result;
 
     /// <summary>Returns a position that puts a cause before its symptoms.</summary>
     private static (ServiceCheckName Check, int Offset) GetPosition(

@@ -131,8 +131,7 @@ internal static class ServiceDiscoveryCheck
         };
     }
 
-    // No server reports whether it has a token for DNS, and an application can use the HTTP API instead. So these are
-    // only warnings.
+    // An application can use the HTTP API instead, so these are only warnings.
     private static CheckVerdict CheckDns(ServiceView view)
     {
         if (!IsDnsLabel(view.Name))
@@ -158,7 +157,12 @@ internal static class ServiceDiscoveryCheck
             );
         }
 
-        if (view.RequireIsPublic() == false)
+        if (view.HasDnsToken)
+        {
+            return CheckVerdict.Passed("The name is valid in DNS, and the servers have a token for DNS.");
+        }
+
+        if (view.RequireIsPublic() == false && !view.HasDnsAnswered)
         {
             return view.IsInMesh
                 ? CheckVerdict.Passed("The mesh finds the service. ACLs hide it from DNS queries without a token.")
@@ -171,9 +175,9 @@ internal static class ServiceDiscoveryCheck
         }
 
         return CheckVerdict.Passed(
-            view.RequireIsPublic() is null
-                ? "The name is valid in DNS."
-                : "The name is valid in DNS, and visible without a token."
+            view.RequireIsPublic() is true
+                ? "The name is valid in DNS, and visible without a token."
+                : "The name is valid in DNS."
         );
     }
 }

@@ -15,6 +15,9 @@ internal static class ServiceEvidence
     public static readonly EvidenceKey<InjectionFacts> Injection = new("the injection");
     public static readonly EvidenceKey<TrafficResults> Traffic = new("the traffic");
 
+    /// <summary>Empty, because it is a secret. Only read for a service that ACLs hide.</summary>
+    public static readonly EvidenceKey<string> DnsToken = new("the servers' token for DNS");
+
     /// <summary>The names to suggest for a missing service. An empty list proves nothing.</summary>
     public static readonly EvidenceKey<string[]> CatalogNames = new("the names in the catalog");
 

@@ -75,8 +75,9 @@ internal static class ServiceHealthCheck
         {
             { Id: "serfHealth" } => " Start the agent of this node, or allow its gossip.",
             { IsMaintenance: true } => " To end the maintenance, use 'consul maint -disable' there.",
-            { Type: "ttl" } => $" The application must report to the agent '{instance.Node}' within the TTL.",
-            { Type: "http" or "tcp" or "grpc" } =>
+            { Type: "ttl" } when check.Output.StartsWith("TTL expired", StringComparison.Ordinal) =>
+                $" The application must report to the agent '{instance.Node}' within the TTL.",
+            { Type: "http" or "tcp" or "grpc" } when !check.Output.StartsWith("HTTP ", StringComparison.Ordinal) =>
                 $" The agent '{instance.Node}' runs this check, so the address must work from there.",
             _ => null,
         };

@@ -27,7 +27,10 @@ internal static class ServiceLoginCheck
         int count = view.RequirePods().Count(pod => GetTokens(view, pod).Any());
         return count > 0
             ? CheckVerdict.Passed($"Consul has a token for {Phrases.Count(count, "Pod")}.")
-            : CheckVerdict.Skipped("No Pod has a token from a login, and the servers' logs show no denied request.");
+            : CheckVerdict.Skipped(
+                "No Pod has a token from a login, and the servers' logs show no denied request. "
+                    + "ACLs can also hide keys and services from a list, which Consul does not log."
+            );
     }
 
     private static IEnumerable<LoginToken> GetTokens(ServiceView view, ServicePod pod) =>
@@ -47,10 +50,11 @@ internal static class ServiceLoginCheck
             return null;
         }
 
-        // A Pod that does not log in can have a token from a Secret.
-        bool hasDeniedLogin = view.RequireDenials()
-            .Any(denial => denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address);
-        return pod.HasLoginCommand || hasDeniedLogin ? CheckBindingRules(view, pod, methods.Names) : null;
+        // A Pod that works can have a token from a Secret, or from another kind of auth method.
+        Denial? denial = view.RequireDenials()
+            .FirstOrDefault(denial => denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address);
+        bool canLackRule = denial is null ? pod is { HasLoginCommand: true, IsReady: false } : !denial.IsTokenUnknown;
+        return canLackRule ? CheckBindingRules(view, pod, methods.Names) : null;
     }
 
     private static CheckVerdict? CheckMeshPod(ServiceView view, ServicePod pod, MeshPod mesh)
@@ -212,15 +216,17 @@ internal static class ServiceLoginCheck
 
     private static string Explain(ServiceView view, Denial denial)
     {
-        string service = denial is { Permission: "service:write", Resource: { } name } ? name : view.Name;
-        string remedy = denial.IsRegistration
-            ? $"Give the application its own token with the service identity '{service}'."
+        bool needsIdentity =
+            denial is { Permission: "service:write" } or { Permission: null, Path: "agent/service/register" };
+        string remedy = needsIdentity
+            ? $"Give the application its own token with the service identity '{denial.Resource ?? view.Name}'."
             : "Give the application a token whose policy allows this request.";
         string token = $"The token with the accessor ID {denial.Accessor}";
         TokenGrants? grants = view.RequireGrants(denial.Accessor ?? string.Empty);
         return (denial, grants) switch
         {
-            ({ IsLogin: true }, _) => "Check the name of the auth method, and its binding rules.",
+            ({ IsLogin: true, IsTokenUnknown: true }, _) => "The login names an auth method that does not exist.",
+            ({ IsLogin: true }, _) => "Check the binding rules of the auth method.",
             ({ IsTokenUnknown: true }, _) =>
                 $"The token was deleted, has expired, or is from another installation. {remedy}",
             ({ IsAgentSync: true }, _) => $"The agent has the service, but cannot write it to the catalog. {remedy}",

@@ -25,10 +25,6 @@ internal sealed record ServiceLogs(
     /// </summary>
     public (Denial? Denial, bool IsCause) FindDenial(ServiceState service)
     {
-        HashSet<string> unregisteredAddresses =
-        [
-            .. service.UnregisteredPods.Select(static pod => pod.Address).OfType<string>(),
-        ];
         HashSet<string> podAddresses =
         [
             .. service
@@ -36,9 +32,8 @@ internal sealed record ServiceLogs(
                 .Except(service.Set.Pods.Select(static pod => pod.PodIP))
                 .OfType<string>(),
         ];
-        Denial? cause = Denials.FirstOrDefault(denial =>
-            BlocksRegistration(denial) || IsFrom(denial, unregisteredAddresses)
-        );
+        ServicePod[] unregisteredPods = [.. service.UnregisteredPods];
+        Denial? cause = Denials.FirstOrDefault(denial => BlocksRegistration(denial) || CanStopPod(denial));
         if (cause is not null)
         {
             return (cause, IsCause: true);
@@ -52,13 +47,16 @@ internal sealed record ServiceLogs(
             return service.IsMissing && denial.IsRegistration && namesService;
         }
 
-        bool IsRecentRequestOfPod(Denial denial) =>
-            !denial.IsRegistration
-            && !denial.IsLogin
-            && IsFrom(denial, podAddresses)
-            && service.Set.ObservedAt - denial.Time < MaxDenialAge;
+        // A Pod that works has got over an old denial of another request.
+        bool CanStopPod(Denial denial) =>
+            unregisteredPods.FirstOrDefault(pod => pod.Address is not null && pod.Address == denial.Sender) is { } pod
+            && (denial.IsRegistration || denial.IsLogin || !pod.IsReady || IsRecent(denial));
 
-        static bool IsFrom(Denial denial, HashSet<string> addresses) =>
-            denial.Sender is not null && addresses.Contains(denial.Sender);
+        bool IsRecentRequestOfPod(Denial denial) =>
+            denial is { IsRegistration: false, IsLogin: false, Sender: { } sender }
+            && podAddresses.Contains(sender)
+            && IsRecent(denial);
+
+        bool IsRecent(Denial denial) => service.Set.ObservedAt - denial.Time < MaxDenialAge;
     }
 }

@@ -5,8 +5,19 @@ using ConsulPets.Stale;
 namespace ConsulPets.Services;
 
 /// <summary>The Pod of an application, with or without a sidecar.</summary>
-internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Address)
+internal sealed record ServicePod(PodState State, string ServiceAccount)
 {
+    public static readonly string[] NameLabels = ["app.kubernetes.io/name", "app"];
+
+    public NamedPod Id => new(State.Namespace, State.Name, State.Uid);
+
+    public string? Address => State.Address;
+
+    public bool IsReady => State.IsReady;
+
+    /// <summary>Whether it is terminating or has ended.</summary>
+    public bool IsTerminating => State.HasEnded || State.IsDeleting;
+
     /// <summary>Null without consul-dataplane.</summary>
     public MeshPod? Mesh { get; init; }
 
@@ -31,22 +42,8 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
     /// <summary>The ports that it declares only for another protocol, such as UDP.</summary>
     public IReadOnlyList<int> NonTcpPorts { get; init; } = [];
 
-    public DateTimeOffset? Created { get; init; }
-
-    public bool IsReady { get; init; }
-
-    /// <summary>Whether it is terminating or has ended.</summary>
-    public bool IsTerminating { get; init; }
-
-    public bool HasEnded { get; init; }
-
     /// <summary>Whether the command of a container logs in to Consul.</summary>
     public bool HasLoginCommand { get; init; }
-
-    /// <summary>What its status says about it.</summary>
-    public PodState State { get; init; } = new(Id.Namespace, Id.Name, Id.Uid ?? string.Empty, string.Empty);
-
-    public string? Problem => State.Problem;
 
     /// <summary>Its state as a client agent, if that agent fails or is not a member. Otherwise, null.</summary>
     public PodState? AgentFault { get; init; }
@@ -62,8 +59,13 @@ internal sealed record ServicePod(NamedPod Id, string ServiceAccount, string? Ad
     public bool OffersNoService =>
         this is { IsInjected: false, WantsInjection: not true, Mesh: null, ConsulNames: [], Services: [], Ports: [] };
 
-    /// <summary>The container with the problem, else the first one.</summary>
-    public string Container => State.Container;
+    /// <summary>The name that its service most likely has in Consul.</summary>
+    public string ServiceName =>
+        ConsulNames
+            .Concat(Services ?? [])
+            .Concat(NameLabels.Select(Labels.GetValueOrDefault))
+            .FirstOrDefault(static name => name is not null)
+        ?? State.Name;
 
     /// <summary>The names that catalog sync gives its Kubernetes Services.</summary>
     public IReadOnlyList<string> SyncNames { get; init; } = [];

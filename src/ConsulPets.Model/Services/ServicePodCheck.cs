@@ -7,7 +7,7 @@ namespace ConsulPets.Services;
 /// <summary>Answers whether the Pods run, and whether the injector can register them.</summary>
 internal static class ServicePodCheck
 {
-    private const string InjectAnnotation = "consul.hashicorp.com/connect-inject";
+    public const string InjectAnnotation = "consul.hashicorp.com/connect-inject";
 
     public static CheckVerdict Run(ServiceView view)
     {
@@ -68,7 +68,7 @@ internal static class ServicePodCheck
         [
             .. pods.Where(pod => !pod.IsReady && (readyCount == 0 || !IsExcused(pod.State, view.Set.ObservedAt))),
         ];
-        ServicePod? faultyPod = pods.FirstOrDefault(static pod => pod.Problem is not null)
+        ServicePod? faultyPod = pods.FirstOrDefault(static pod => pod.State.Problem is not null)
             ?? overduePods.FirstOrDefault(pod => readyCount == 0 || !StandbyRules.CanBeStandby(view, pod));
         if (faultyPod is not null)
         {
@@ -121,7 +121,7 @@ internal static class ServicePodCheck
     {
         bool isAnyPodReady = pods.Any(static pod => pod.IsReady);
         bool isServedElsewhere =
-            faultyPod.Problem is null
+            faultyPod.State.Problem is null
             && view.FilterByRequestedPod(view.Instances)
                 .Any(instance => !instance.IsCritical && !pods.Any(pod => pod.Owns(instance)));
         PodState state = faultyPod.State with { Name = $"{faultyPod}" };
@@ -162,7 +162,9 @@ internal static class ServicePodCheck
             return null;
         }
 
-        bool needsInjection = view.RequireUnregisteredPods().Contains(pod) && (view.IsMissing || view.IsInMesh);
+        // An application can also register itself, or only read from Consul.
+        bool isMeantForMesh = view.IsInMesh || pod.ConsulNames.Count > 0;
+        bool needsInjection = isMeantForMesh && view.RequireUnregisteredPods().Contains(pod);
         if (!needsInjection || view.RequireInjectors() is null or [])
         {
             return null;
@@ -191,7 +193,7 @@ internal static class ServicePodCheck
         }
 
         bool wasInjectorRunning = injectors.Any(injector =>
-            injector.Started is { } startTime && pod.Created is { } creationTime && startTime < creationTime
+            injector.Started is { } startTime && startTime < pod.State.Created
         );
         return wasInjectorRunning
             ? $"The injector was running. {scope.ExplainMissingSidecar()} Then replace the Pod."

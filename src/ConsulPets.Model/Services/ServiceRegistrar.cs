@@ -37,7 +37,7 @@ internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents 
             if (!NeedsInjector && !isSynced && FindReplacedAgent(pod.State) is { } agent)
             {
                 return $"The {agent} was replaced after {pod} had started, and a new agent knows no earlier "
-                    + "registration. Restart the Pod, and let the application register again if its instance is gone.";
+                    + "registration. If the application registers only at its start, restart the Pod.";
             }
         }
 

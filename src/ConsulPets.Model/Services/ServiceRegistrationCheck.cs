@@ -102,31 +102,37 @@ internal static class ServiceRegistrationCheck
             !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
         string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
-        Denial[] denials =
-        [
-            .. view.RequireDenials().Where(static denial => denial is { IsRegistration: true, Permission: null }),
-        ];
-        Denial? ownDenial = denials.FirstOrDefault(denial =>
-            denial.Sender is not null && view.RequirePods().Any(pod => pod.Address == denial.Sender)
-        );
-        bool hasEvidence = ownDenial is not null || (spellingHint.Length > 0 && view.RequirePods().Count == 0);
-        if (!hasEvidence && ExplainByPath(view, CheckVerdict.Failed(detail + spellingHint, null)) is { } explained)
+        ServicePod? pod = view.RequirePods().FirstOrDefault();
+        if (spellingHint.Length > 0 && pod is null)
         {
-            return explained;
+            return CheckVerdict.Failed(detail + spellingHint, view.SuggestApiCall("catalog/services"));
         }
 
-        Denial? denial = ownDenial ?? denials.FirstOrDefault();
-        string advice = denial is not null
-            ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
-                + "Check that the application's token has service:write."
-            : " The application, the injector, or catalog sync must register it. "
-                + "Consul removes an instance if its agent leaves, "
-                + "or if its check is critical for longer than 'DeregisterCriticalServiceAfter'.";
-        bool isUnexplained = denial is null && spellingHint.Length == 0 && view.RequirePods().Count > 0;
-        return CheckVerdict.Failed(
-            detail + (spellingHint.Length > 0 ? spellingHint : advice),
-            isUnexplained ? view.SuggestFacts(view.RequirePods()[0]) : view.SuggestApiCall("catalog/services")
-        );
+        // The check 'Login' has the cause.
+        CheckVerdict symptom = CheckVerdict.Failed(detail + spellingHint, null);
+        if (view.RequireRelevantDenial() is ({ IsRegistration: true } or { IsLogin: true }, IsCause: true))
+        {
+            return symptom;
+        }
+
+        return ExplainByPath(view, symptom)
+            ?? CheckVerdict.Failed($"{symptom.Detail} {DescribeUnknownCause(view, pod)}", view.SuggestFacts(pod));
+    }
+
+    private static string DescribeUnknownCause(ServiceView view, ServicePod? pod)
+    {
+        if (pod is { WantsInjection: null } && view.RequireInjectors() is [_, ..])
+        {
+            return $"The Pod {pod} has no sidecar and no annotation '{ServicePodCheck.InjectAnnotation}', "
+                + "so the injector does not register it. No other cause is known.";
+        }
+
+        // Without a Pod, any sender can be the application.
+        Denial? denial = view.RequireDenials()
+            .FirstOrDefault(static denial => denial is { IsRegistration: true, Permission: null });
+        return pod is null && denial is not null
+            ? $"Consul has denied a registration from {denial.Sender}, without logging its name."
+            : "The cause is not known.";
     }
 
     // Returns the finding if a part between the Pod and the servers is down, or has been replaced.
@@ -143,12 +149,8 @@ internal static class ServiceRegistrationCheck
             return ServicePodCheck.Run(view).ExplainsRegistrar ? symptom : verdict;
         }
 
-        return view.Registrar.DescribeReplacedAgent() is { } cause
-            ? symptom with
-            {
-                Detail = $"{symptom.Detail} {cause}",
-            }
-            : null;
+        string? cause = view.Registrar.DescribeReplacedAgent();
+        return cause is null ? null : symptom with { Detail = $"{symptom.Detail} {cause}" };
     }
 
     private static CheckVerdict? CheckEndpoint(ServiceView view, CatalogInstance instance)
@@ -239,12 +241,12 @@ internal static class ServiceRegistrationCheck
             return null;
         }
 
-        CheckVerdict portFault = CreateFailure(
-            $"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}. "
-                + "Register the port of the container."
-        );
+        string mismatch = $"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}.";
         bool isUnreachable = instance.Checks.Any(static check =>
             check is { IsCritical: true, IsNodeCheck: false, Type: "http" or "tcp" or "grpc" }
+        );
+        CheckVerdict portFault = CreateFailure(
+            isUnreachable ? $"{mismatch} Register the port of the container." : mismatch
         );
         return isUnreachable ? portFault : portFault with { Result = CheckResult.Warning };
 

@@ -44,7 +44,7 @@ internal sealed record ServiceState(
     public ServicePod? WaitingPod =>
         Pods.Found.FirstOrDefault(static pod =>
             pod is { IsTerminating: false, IsInjected: true, IsReady: false, State.HasStarted: true }
-            && pod.Container.StartsWith("consul-connect-inject-init", StringComparison.Ordinal)
+            && pod.State.Container.StartsWith("consul-connect-inject-init", StringComparison.Ordinal)
         );
 
     /// <summary>The first Pod whose own agent is why it is not ready, or has no instance.</summary>

@@ -72,6 +72,12 @@ internal sealed class ServiceView(ServiceState service, CheckEvidence evidence)
 
     public IReadOnlyList<string> CatalogNames => evidence.Find(ServiceEvidence.CatalogNames) ?? [];
 
+    public bool HasDnsToken => evidence.Find(ServiceEvidence.DnsToken) is not null;
+
+    public bool HasDnsAnswered =>
+        evidence.Find(ServiceEvidence.Traffic) is { Plan.Name: { } name } traffic
+        && traffic.Service.Shows(results => results.Resolves(name));
+
     /// <summary>False if the settings were not read, so that the check tests everything.</summary>
     public bool AreAclsOff => evidence.Find(ServiceEvidence.Settings) is { HasAcls: false };
 

@@ -26,7 +26,7 @@ public sealed class ApplicationFaultScenario(ITestOutputHelper output)
         steps.WaitForCure(testService);
         kubectl.Run("delete pod -l app=consul-agent");
 
-        steps.WaitForFirst(testService, "^Registration: Failed: .*agent consul-agent-.* was replaced.*Restart the Pod");
+        steps.WaitForFirst(testService, "^Registration: Failed: .*agent consul-agent-.* was replaced.*restart the Pod");
 
         kubectl.Run($"delete pod -l app={ns.Name}");
         steps.WaitForCure(testService);

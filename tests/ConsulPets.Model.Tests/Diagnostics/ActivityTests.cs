@@ -119,6 +119,21 @@ public class ActivityTests
         Assert.Matches(expected, $"{input["Peerings"]}");
     }
 
+    [Theory]
+    [InlineData("connection refused", false)]
+    [InlineData("x509: certificate signed by unknown authority", true)]
+    [InlineData("invalid peering stream secret", true)]
+    public void Peering_needs_a_new_token_only_if_the_credentials_do_not_fit(string error, bool needsToken)
+    {
+        ObservedServing log = GivenLog.Of("consul-0", $"[ERROR] agent.server: peer_id=a1 error=\"{error}\"", 64);
+        ObservedPeering peering = new("a1", "east", "FAILING", ["10.0.0.1:8503"]);
+        CheckInput input = Healthy.WithEvidence(read =>
+            read.With(SetEvidence.Serving, log).With(SetEvidence.Peerings, [peering])
+        );
+
+        Assert.Equal(needsToken, input["Peerings"].Detail.Contains("new token", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Peering_can_be_reconnecting_if_the_time_of_the_last_election_is_not_known()
     {

@@ -23,7 +23,7 @@ public sealed class ApplicationsTests
         ),
         ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { ListeningPort = null })),
         ["Failed: .*cannot connect.*The cause is not known"] = Seen(Refused(Http)),
-        ["Unknown: .*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
+        ["Unknown: .*cause is not known.*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
         ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(
             new EndpointResult(Http, EndpointOutcome.NotResolved)
         ),

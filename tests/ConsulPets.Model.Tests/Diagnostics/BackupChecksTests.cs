@@ -156,7 +156,7 @@ public class BackupChecksTests
             },
             CheckResult.Warning,
             "no space left. The newest tested backup is 3 days",
-            Run
+            "Get-ConsulDiagnostic consul"
         ),
         ["upload failed"] = (
             Uploading with
@@ -165,7 +165,7 @@ public class BackupChecksTests
             },
             CheckResult.Failed,
             "Cannot write to s3:bucket. The newest tested backup is 5 hours",
-            Run
+            "Get-ConsulDiagnostic consul"
         ),
         ["upload timed out"] = (
             Uploading with

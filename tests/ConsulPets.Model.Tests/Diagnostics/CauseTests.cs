@@ -229,6 +229,58 @@ public sealed class CauseTests
         Assert.Equal(cause, $"{set.Unhealthy("consul-1").CauseOf()?.Kind}");
     }
 
+    [Theory]
+    [InlineData("0/3 nodes are available: 3 Insufficient memory.", true)]
+    [InlineData("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.", false)]
+    public void Another_node_helps_only_if_the_scheduler_has_rejected_nodes(string reason, bool needsNode)
+    {
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = reason });
+
+        Cause cause = set.Unhealthy("consul-1").CauseOf()!;
+
+        Assert.Equal(needsNode, cause.Remedy.Contains("uncordon", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("manifest unknown", "^Update-ConsulPetSet consul -Image ")]
+    [InlineData("401 Unauthorized", "^Get-ConsulDiagnostic consul$")]
+    public void New_set_needs_another_image_only_if_the_registry_lacks_its_image(string error, string fix)
+    {
+        const string Image = "registry.example/consul:1.22";
+        PetSetObservation set = Given
+            .Healthy(1)
+            .NoConsul()
+            .Workload(static workload => workload with { Image = Image, Created = Given.Now.AddHours(-1) })
+            .Pod("consul-0", static pod =>
+                pod with
+                {
+                    Ready = false,
+                    Running = false,
+                    Image = Image,
+                    Waiting = [new("consul", Image, "ImagePullBackOff", "Back-off pulling image")],
+                }
+            );
+
+        Cause cause = set.CauseOf(new() { Warnings = [new("consul-0", "Failed", $"Failed to pull image: {error}")] })!;
+
+        Assert.Matches(fix, cause.Fix!.ToCommandText(set.Workload));
+    }
+
+    [Theory]
+    [InlineData("consul-2.consul", true)]
+    [InlineData("provider=k8s label_selector=app=consul", false)]
+    public void Isolated_server_needs_another_join_address_only_if_it_joins_one_Pod(string address, bool needsAddress)
+    {
+        PetSetObservation set = ConsulChecksTests.Alone(Given.Healthy(), "consul-2");
+        set = set with { Servers = [.. set.Servers.Select(server => server with { JoinAddresses = [address] })] };
+
+        string detail = MemberChecks.CheckIsolatedServers(set)!.Detail;
+
+        Assert.Equal(needsAddress, detail.Contains("Set 'retry_join'", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Timeout_quotes_the_scheduler_once()
     {

@@ -111,6 +111,17 @@ public sealed class KnownLineTests
         );
 
     [Fact]
+    public void Certificate_of_an_address_that_a_server_calls_is_not_that_of_another_server()
+    {
+        const string Line =
+            Error
+            + "agent: Failed to check for updates: error=\"Get \\\"https://checkpoint-api.hashicorp.com/v1/check\\\": "
+            + "tls: failed to verify certificate: x509: certificate signed by unknown authority\"";
+
+        Assert.Equal(CauseKind.NotKnown, Troubled(seconds: 90).CauseOf(GivenTrouble.Log("consul-1", Line))?.Kind);
+    }
+
+    [Fact]
     public void Each_row_has_a_line_and_a_version() =>
         Assert.All(KnownLines.All, static known =>
             Assert.True(known.SeenIn.Length > 0 && Lines.Any(row => (string)row[0] == $"{known.Kind}"))

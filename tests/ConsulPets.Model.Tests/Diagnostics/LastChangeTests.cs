@@ -166,15 +166,11 @@ public sealed class LastChangeTests
     }
 
     [Fact]
-    public void Crash_with_the_template_and_files_of_healthy_servers_points_to_the_volume()
-    {
-        Assert.IsType<Suggestion.Preview>(Crashed.CauseOf(new() { Start = new() })!.Fix);
-        Assert.IsType<Suggestion.Show>(
-            Crashed
-                .CauseOf(Changes(new ObservedChange("Secret", "keys", Ago(400), "vault")) with { Start = new() })!
-                .Fix
+    public void Crash_that_shows_no_damage_does_not_suggest_a_reset() =>
+        Assert.Equal(
+            "Get-ConsulDiagnostic consul",
+            $"{Crashed.CauseOf(new() { Start = new() })!.Fix!.ToCommand("consul")}"
         );
-    }
 
     [Theory]
     [InlineData(900, false)]

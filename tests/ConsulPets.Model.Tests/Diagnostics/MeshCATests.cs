@@ -52,7 +52,7 @@ public sealed class MeshCATests
     {
         SigningTrial trial = Try(new SigningAttempt(SigningResult.TimedOut));
         Assert.Equal(2, trial.Attempts.Count);
-        Assert.Matches("Failed: .*does not respond", $"{Check(trial)}");
+        Assert.Matches(@"Failed: .*does not respond\. See docs", $"{Check(trial)}");
     }
 
     [Fact]

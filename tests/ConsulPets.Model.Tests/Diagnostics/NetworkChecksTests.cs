@@ -72,6 +72,17 @@ public class NetworkChecksTests
     }
 
     [Fact]
+    public void Lost_datacenter_has_no_guessed_cause()
+    {
+        var wan = new ObservedWan("dc1", "dc2", ["west"], [Given.Member("consul-0.dc1")]);
+
+        ConsulPetSetCheck check = CheckInput.Healthy().WithEvidence(read => read.With(SetEvidence.Wan, wan))["Wan"];
+
+        Assert.Equal("No server of dc2 is alive in the WAN pool. The cause is not known.", check.Detail);
+        Assert.Equal("Get-ConsulDiagnostic consul", check.Fix);
+    }
+
+    [Fact]
     public void Leader_on_the_host_network_has_the_name_of_its_Pod()
     {
         PetSetObservation set = Given

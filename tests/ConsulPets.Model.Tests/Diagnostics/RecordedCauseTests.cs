@@ -117,7 +117,7 @@ public sealed class RecordedCauseTests
             "Leader",
             "RaftPortBlocked",
             "^Gossip works, but connections to port 8300",
-            "^kubectl describe networkpolicies$"
+            "^Get-ConsulDiagnostic consul$"
         ),
         ["volume-not-writable"] = (
             "Pods",

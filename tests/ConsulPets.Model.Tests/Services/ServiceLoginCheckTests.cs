@@ -29,7 +29,7 @@ public class ServiceLoginCheckTests
             IsReady = true,
         };
         var catalog = new ServiceCatalog("web", [], IsComplete: true, Read<CatalogInstance>(), Read<string>());
-        var pods = new ServicePods([new(sidecar.Id, "web", null) { Mesh = sidecar }], [], []);
+        var pods = new ServicePods([new(new("shop", "web-1", "uid", "web"), "web") { Mesh = sidecar }], [], []);
         var methods = new LoginMethods(["k8s"], [], [new BindingRule("k8s", string.Empty, "service", "web")]);
         var results = new ServiceResults(
             new ServiceState(Given.Healthy(), catalog, pods, new(Read<ServiceRoute>(), new(new ServiceDefaults()))),
@@ -58,8 +58,7 @@ public class ServiceLoginCheckTests
     )
     {
         var sidecar = new MeshPod(new("shop", "web-1", "uid"), new("shop", "Pod", "web-1"), MeshRole.Sidecar, "consul");
-        var pod = new ServicePod(sidecar.Id, "web", null) { Mesh = sidecar, IsInjected = true };
-        pod = pod with { State = pod.State with { Container = container } };
+        var pod = new ServicePod(new("shop", "web-1", "uid", container), "web") { Mesh = sidecar, IsInjected = true };
         var catalog = new ServiceCatalog("web", [], IsComplete: true, Read<CatalogInstance>(), Read<string>());
         var routing = new ServiceRouting(Read<ServiceRoute>(), new(new ServiceDefaults()));
         var results = new ServiceResults(

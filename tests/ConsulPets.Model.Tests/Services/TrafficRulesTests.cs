@@ -186,7 +186,7 @@ public class TrafficRulesTests
     }
 
     private static ServicePod Pod(string app) =>
-        new(new("shop", app, "uid"), "default", null) { Labels = Select(app).Labels };
+        new(new("shop", app, "uid", app), "default") { Labels = Select(app).Labels };
 
     private static LabelSelector Select(string app) => new(new Dictionary<string, string> { ["app"] = app }, []);
 

@@ -17,7 +17,7 @@ public sealed partial class TestConsulServiceTests
             ["Servers: unhealthy voter"] = ("web", test => test.Set.Consul.Fail(2)),
             ["Pod: init container fails"] = ("web", test => test.StopInInit()),
             ["Pod: cannot be created"] = ("web", test => test.RejectNewPods()),
-            ["Pod: not injected"] = ("-Pod shop/web-1", test => test.RemoveSidecar()),
+            ["Pod: not injected"] = ("-Pod shop/web-1", test => test.NameUninjectedPod()),
             ["Login: no auth method"] = ("web", test => test.Answer("acl/auth-methods", "[]")),
             ["Login: token of another service"] = ("web", test => test.IssueTokenForAnotherService()),
             ["Login: denied request"] = ("web", test => test.LogDenial()),

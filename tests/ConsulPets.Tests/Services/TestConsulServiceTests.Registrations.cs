@@ -129,7 +129,8 @@ public sealed partial class TestConsulServiceTests
         LeaveMesh();
         Answer("health/.*|catalog/services", "[]");
         AddSync(isReady: false);
-        Assert.Matches("Registration: Failed: .*denied a registration from 10.9.0.1,", Results("web"));
+        Assert.Matches("^Login: Failed: Consul denied .* from shop/web-1 ", Results("web"));
+        Assert.DoesNotMatch("10.9.0.77|sync-1", Results("web"));
     }
 
     private void AddTwoLostAgentsOfThree()

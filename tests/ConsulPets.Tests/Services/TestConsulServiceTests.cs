@@ -144,23 +144,15 @@ public sealed partial class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Denied_login_of_a_Pod_without_a_sidecar_is_explained()
     {
-        const string Line =
-            """2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/acl/login from=10.9.0.1:4711 error="Permission denied" """;
-        Server.On("GET", ".*/consul-0/log", static call => call.TextAsync(200, Line));
-        Answer("health/.*", "[]");
-        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
-        ChangePod(static pod => pod["metadata"]!["annotations"] = new JsonObject());
-        ChangePod(static pod => pod["spec"] = JsonNode.Parse("""{"containers":[{"name":"web"}]}"""));
+        UseUnregisteredPod();
+        LogOnServer($"{DeniedLogin} error=\"Permission denied\"");
         First("Login: Failed: .*no binding rule of 'k8s' matches its ServiceAccount 'default'");
     }
 
     [Fact]
     public void Pod_that_does_not_log_in_needs_no_binding_rule()
     {
-        Answer("health/.*", "[]");
-        ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
-        ChangePod(static pod => pod["metadata"]!["annotations"] = new JsonObject());
-        ChangePod(static pod => pod["spec"] = JsonNode.Parse("""{"containers":[{"name":"web"}]}"""));
+        UseUnregisteredPod();
         Assert.DoesNotContain("binding rule", Results("-Pod shop/web-1"), StringComparison.Ordinal);
     }
 

@@ -82,6 +82,21 @@ internal static class ApplicationPod
         pod["spec"]!["securityContext"] = context;
     }
 
+    /// <summary>Lets a Pod resolve names as another Pod or a template does.</summary>
+    public static void CopyDnsSettings(JsonObject pod, JsonElement spec)
+    {
+        foreach ((string field, JsonNode? value) in spec.Copy("dnsPolicy", "dnsConfig", "hostAliases"))
+        {
+            pod["spec"]![field] = value!.DeepClone();
+        }
+
+        // On the host's network, this policy means the DNS server of the node.
+        if (spec.Is("hostNetwork") && spec.Text("dnsPolicy") == "ClusterFirst")
+        {
+            pod["spec"]!["dnsPolicy"] = "Default";
+        }
+    }
+
     /// <summary>Returns the result for each Service port. Null if the output of the Pod lacks one.</summary>
     public static IReadOnlyList<EndpointResult>? ParseResults(string output, IReadOnlyList<ClientEndpoint> ports)
     {

@@ -56,11 +56,10 @@ internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservat
         bool isBlocked = results.Any(static portResult =>
             portResult.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected
         );
-        return applications with
-        {
-            Results = results,
-            Policies = isBlocked ? await FindNetworkPoliciesAsync(cancellationToken) : [],
-        };
+        JsonElement[] policies = isBlocked
+            ? await ServiceLister.FindPoliciesAsync(cluster, workload, cancellationToken)
+            : [];
+        return applications with { Results = results, Policies = [.. policies.Select(static policy => policy.Name())] };
     }
 
     // The first one must exist. The values of the chart can turn off the others.
@@ -79,23 +78,5 @@ internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservat
 
         string prefix = workload.Name[..^"server".Length];
         return [workload.Name, $"{prefix}ui", $"{prefix}dns"];
-    }
-
-    // A policy with expressions counts as a match.
-    private async Task<string[]> FindNetworkPoliciesAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<JsonElement>? policies = await cluster.ReadOptionalAsync(
-            timeoutToken =>
-                cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, timeoutToken),
-            cancellationToken
-        );
-        return
-        [
-            .. (policies ?? [])
-                .Where(policy =>
-                    ServiceLister.Matches(policy.Map("spec", "podSelector", "matchLabels"), workload.TemplateLabels)
-                )
-                .Select(static policy => policy.Name()),
-        ];
     }
 }

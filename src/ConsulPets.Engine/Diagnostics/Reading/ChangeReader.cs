@@ -17,11 +17,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
 
     public async Task<IReadOnlyList<ObservedChange>> ReadAsync(CancellationToken cancellationToken)
     {
-        Task<IReadOnlyList<JsonElement>?> policies = cluster.ReadOptionalAsync(
-            timeoutToken =>
-                cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, timeoutToken),
-            cancellationToken
-        );
+        Task<JsonElement[]> policies = ServiceLister.FindPoliciesAsync(cluster, workload, cancellationToken);
         ObservedChange? templateChange = await cluster.ReadOptionalAsync(FindTemplateChangeAsync, cancellationToken);
         var references = new TemplateReferences(sources.Workload);
         IEnumerable<ObservedChange?> objectChanges =
@@ -30,9 +26,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
             .. (sources.Services ?? [])
                 .Where(references.IsServedBy)
                 .Select(static service => FindLastChange("Service", service, "f:spec")),
-            .. (await policies ?? [])
-                .Where(SelectsServers)
-                .Select(static policy => FindLastChange("NetworkPolicy", policy, "f:spec")),
+            .. (await policies).Select(static policy => FindLastChange("NetworkPolicy", policy, "f:spec")),
         ];
 
         // An object that was created with the set is not a change. This module checks its own changes of files, and
@@ -63,9 +57,6 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     }
 
     private static DateTimeOffset? GetWriteTime(JsonElement entry) => entry.Time("time");
-
-    private bool SelectsServers(JsonElement policy) =>
-        PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default).Matches(workload.TemplateLabels);
 
     private async Task<ObservedChange?> FindTemplateChangeAsync(CancellationToken cancellationToken)
     {

@@ -185,17 +185,7 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
             ConsulContainer.Find(spec),
             command
         );
-        foreach ((string field, JsonNode? value) in spec.Copy("dnsPolicy", "dnsConfig", "hostAliases"))
-        {
-            pod["spec"]![field] = value!.DeepClone();
-        }
-
-        // On the host's network, this policy means the DNS server of the node.
-        if (workload.HostNetwork && spec.Text("dnsPolicy") == "ClusterFirst")
-        {
-            pod["spec"]!["dnsPolicy"] = "Default";
-        }
-
+        ApplicationPod.CopyDnsSettings(pod, spec);
         bool usesClusterDns = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
         pod["spec"]!["containers"]![0]!["env"] = new JsonArray(
             HelperPod.CreateVariable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty),

@@ -28,6 +28,23 @@ internal static class ServiceLister
     public static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
         selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
 
+    /// <summary>Returns the NetworkPolicies that select the servers, or none if they cannot be read.</summary>
+    public static async Task<JsonElement[]> FindPoliciesAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<JsonElement>? policies = await cluster.ReadOptionalAsync(
+            token => cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, token),
+            cancellationToken
+        );
+        return
+        [
+            .. (policies ?? []).Where(policy => NetworkFacts.GetPodSelector(policy).Matches(workload.TemplateLabels)),
+        ];
+    }
+
     private static ListedService ParseService(
         JsonElement service,
         ObservedWorkload workload,

@@ -97,7 +97,8 @@ internal static class PeeringsCheck
             .MaxBy(static logLine => logLine.Time);
         string? error = lastErrorLine?.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\');
         string reason = error is null ? "The cause is not known." : $"The leader logs: {LogTail.Quote(error)}";
-        return $"{reason} The servers try {Phrases.List(peering.Addresses)}. "
-            + "If the peer has changed, establish the peering with a new token.";
+        string[] credentialErrors = ["signed by unknown authority", "invalid peering"];
+        string? remedy = credentialErrors.Any(reason.Contains) ? " Establish the peering with a new token." : null;
+        return $"{reason} The servers try {Phrases.List(peering.Addresses)}.{remedy}";
     }
 }

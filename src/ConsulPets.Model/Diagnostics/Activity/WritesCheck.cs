@@ -82,8 +82,8 @@ internal static class WritesCheck
         if (IsStalled(laterLeader) || (IsStalled(leader) && HasNoCommit(laterLeader)))
         {
             return CheckVerdict.Warning(
-                $"{stall} Check the disks of the servers, and the network between them.",
-                Suggestion.ShowWarnings(subject.Name),
+                $"{stall} The cause is not known.",
+                Suggestion.ShowFacts(subject.Name),
                 leader.Pod
             );
         }

@@ -118,15 +118,6 @@ internal static class Causes
             cause = cause with { Facts = [.. cause.Facts, .. comparison.DescribeFindings()] };
         }
 
-        if (cause.CanFollowChange)
-        {
-            Cause causeWithChange = new LastChange(clues, cause).Apply();
-            if (causeWithChange != cause)
-            {
-                return causeWithChange;
-            }
-        }
-
-        return Remedies.SuggestResetAfterCrashes(clues, cause) ?? cause;
+        return cause.CanFollowChange ? new LastChange(clues, cause).Apply() : cause;
     }
 }

@@ -30,7 +30,10 @@ internal sealed record KnownLine(
     /// <summary>Returns whether the line has another reason on this server.</summary>
     public Func<Clues, ObservedPod, bool> IsRuledOut { get; init; } = static (_, _) => false;
 
-    /// <summary>Returns the last line that matches. A problem with another datacenter stops no server.</summary>
+    /// <summary>
+    /// Returns the last line that matches. A problem with another datacenter stops no server, and neither does a
+    /// request to a URL, because servers do not use HTTP with each other.
+    /// </summary>
     public LogLine? FindLastMatch(LogTail log)
     {
         const RegexOptions Options =
@@ -39,6 +42,7 @@ internal sealed record KnownLine(
         return lines.LastOrDefault(line =>
             line.Level >= ConsulLogLevel.Warning
             && !line.Text.Contains("WAN", StringComparison.Ordinal)
+            && !(CanBeTransient && line.Text.Contains("https://", StringComparison.Ordinal))
             && Regex.IsMatch(line.Text, Pattern, Options)
         );
     }

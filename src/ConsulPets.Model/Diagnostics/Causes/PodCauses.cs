@@ -152,27 +152,38 @@ internal static partial class PodCauses
         {
             claimEvent = null;
         }
-        string volumeNote = claimEvent is null
-            ? string.Empty
-            : $" The claim {claimEvent.Subject} has no volume: {QuoteClaimEvent(claimEvent)}";
+
+        string state = pod.PhaseDetail is null
+            ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."
+            : $"No node accepts {Clues.FormatNames(pods)}: {reason}";
+        var cause = new Cause(CauseKind.Unschedulable, "Pods", state, Clues.GetNames(pods)) { CanFollowChange = true };
+        if (claimEvent is not null)
+        {
+            return cause with
+            {
+                Detail = $"{state} The claim {claimEvent.Subject} has no volume: {QuoteClaimEvent(claimEvent)}",
+                Remedy = SuggestOtherStorage(clues.Set),
+                Fix = new Suggestion.Show($"kubectl describe pvc {claimEvent.Subject}"),
+            };
+        }
+
+        // Another node does not help a Pod that waits for a claim.
+        if (pod.PhaseDetail is null || detail.Contains("PersistentVolumeClaim", StringComparison.OrdinalIgnoreCase))
+        {
+            return cause with { Fix = Suggestion.ShowFacts(clues.Workload.Name) };
+        }
+
         string resetAdvice =
             clues.Workload.Replicas > 1 && VolumeConflictPattern().IsMatch(detail)
                 ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume. "
                     + "That deletes its data, and copies the data of the other servers."
                 : string.Empty;
-        string state = pod.PhaseDetail is null
-            ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."
-            : $"No node accepts {Clues.FormatNames(pods)}: {reason}";
-        return new Cause(CauseKind.Unschedulable, "Pods", state + volumeNote, Clues.GetNames(pods))
+        return cause with
         {
-            Remedy = claimEvent is null
-                ? "Add or uncordon a node that fits, or change the requests and the scheduling rules "
-                    + $"of the servers.{resetAdvice}"
-                : SuggestOtherStorage(clues.Set),
-            Fix = claimEvent is null
-                ? new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
-                : new Suggestion.Show($"kubectl describe pvc {claimEvent.Subject}"),
-            CanFollowChange = true,
+            Remedy =
+                "Add or uncordon a node that fits, or change the requests and the scheduling rules "
+                + $"of the servers.{resetAdvice}",
+            Fix = new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true),
         };
 
         bool WaitsForVolume(ObservedPod pod) =>
@@ -190,9 +201,12 @@ internal static partial class PodCauses
 
         string podName = verdict.Target[0];
         string detail = verdict.Detail + DescribeMissingPullSecret(clues, podName) + DescribePullError(clues, podName);
+
+        // Another image does not help if the node cannot reach a registry, or cannot log in.
+        bool isGuess = verdict.Fix is Suggestion.Update && !UnknownImagePattern().IsMatch(detail);
         return new Cause(CauseKind.ImageMissing, "Image", detail, verdict.Target)
         {
-            Fix = verdict.Fix,
+            Fix = isGuess ? Suggestion.ShowFacts(clues.Workload.Name) : verdict.Fix,
             CanFollowChange = true,
         };
     }
@@ -269,7 +283,7 @@ internal static partial class PodCauses
         string removal = set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
             ? "delete the empty set and its Secrets with Remove-ConsulPetSet -PurgeVolumes"
             : "delete the StatefulSet and its empty claims";
-        return $"Fix the storage driver. Or {removal}, and choose another StorageClass.";
+        return $"Check the StorageClass and its driver. To choose another StorageClass, {removal}.";
     }
 
     // The controller follows its report with general advice.
@@ -355,6 +369,9 @@ internal static partial class PodCauses
 
     [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity", RegexOptions.CultureInvariant)]
     private static partial Regex VolumeConflictPattern();
+
+    [GeneratedRegex("not found|manifest unknown|InvalidImageName", RegexOptions.CultureInvariant)]
+    private static partial Regex UnknownImagePattern();
 
     // A missing ServiceAccount or a webhook that is down also keeps Kubernetes from creating a Pod.
     [GeneratedRegex("quota|violates|denied|usage per|ratio per", RegexOptions.CultureInvariant)]

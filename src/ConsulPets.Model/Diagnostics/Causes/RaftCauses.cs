@@ -57,8 +57,8 @@ internal static partial class RaftCauses
             + $"{Clues.FormatNames(pods)} fail: {LogTail.Quote(firstServer.Line.Text)}";
         return new Cause(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
         {
-            Remedy = "Allow this TCP port between the servers.",
-            Fix = new Suggestion.Show($"kubectl describe networkpolicies"),
+            Remedy = "The servers must reach each other on this TCP port.",
+            Fix = Suggestion.ShowFacts(clues.Workload.Name),
             Occurrence =
                 clues.PersistentlyUnhealthyPods.Length > 0
                     ? blockedServers.Max(static server => server.Line.Time)

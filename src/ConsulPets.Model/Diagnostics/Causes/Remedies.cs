@@ -159,40 +159,6 @@ internal static class Remedies
         return ("Raise the limit.", change);
     }
 
-    /// <summary>
-    /// Suggests a reset for a server that keeps crashing while others work with the same template and files. Only its
-    /// volume or its node can explain that.
-    /// </summary>
-    public static Cause? SuggestResetAfterCrashes(Clues clues, Cause cause)
-    {
-        if (
-            cause is not { Kind: CauseKind.Crash, IsVague: true, Occurrence: not null }
-            || clues.GetAffectedPods(cause) is not [{ DataClaim: not null } pod]
-        )
-        {
-            return null;
-        }
-
-        bool revisionWorksElsewhere = clues
-            .GetHealthyPods(cause)
-            .Any(healthyPod => healthyPod.Revision == pod.Revision);
-        bool canBeDamaged = revisionWorksElsewhere && !DataDamage.HasOtherExplanation(clues, pod);
-        if (!canBeDamaged || clues.Evidence.Start is null || !CanReset(clues, pod))
-        {
-            return null;
-        }
-
-        return cause with
-        {
-            Remedy =
-                "Other servers work with the same template, so the reason is probably the volume of "
-                + $"{pod.Name} or its node. If the error is about the server's data, "
-                + "run the suggested reset without -WhatIf. "
-                + "The reset deletes that data, and copies the data from the other servers.",
-            Fix = new Suggestion.Preview(new Suggestion.Reset([pod.Name])),
-        };
-    }
-
     /// <summary>Returns the command that connects servers which run apart. Null if it does not apply.</summary>
     public static Suggestion? SuggestReconnect(Clues clues)
     {

@@ -117,8 +117,9 @@ internal static class BackupChecks
             CheckResult result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
             return new CheckVerdict(
                 result,
-                $"The last backup failed. {Phrases.EndWithPeriod(problem)} {newestBackup}",
-                fix,
+                $"The last backup failed. {Phrases.EndWithPeriod(problem)} {newestBackup} "
+                    + "After you have corrected the error, run Enable-ConsulBackup with -RunNow.",
+                Suggestion.ShowFacts(subject.Name),
                 []
             );
         }

@@ -148,17 +148,20 @@ internal static class MemberChecks
         }
 
         string[] names = [.. isolatedServers.Select(static server => server.Pod)];
-        string cause =
-            firstServer.JoinAddresses is [var joinAddress] && joinAddress.Split('.', ':')[0] != set.Workload.ServiceName
+        string? cause =
+            firstServer.JoinAddresses is [var joinAddress] && NamesPod(joinAddress)
                 ? $" When it starts, {firstServer.Pod} joins only '{joinAddress}'. "
                     + "Set 'retry_join' to the name of the Service."
-                : string.Empty;
+                : null;
         string verbs = names.Length == 1 ? "runs, but is" : "run, but are";
         return CheckVerdict.Failed(
             $"{Phrases.List(names)} {verbs} not connected to the others.{cause}",
             new Suggestion.Repair(),
             names
         );
+
+        bool NamesPod(string address) =>
+            set.Pods.Any(pod => pod.Name == address.Split('.', ':')[0] || pod.HasAddress(address));
 
         bool HadTimeToJoin(ObservedServer server)
         {

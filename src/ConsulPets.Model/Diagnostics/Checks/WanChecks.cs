@@ -4,10 +4,6 @@ namespace ConsulPets.Diagnostics;
 
 internal static partial class WanChecks
 {
-    private const string Requirements =
-        "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port "
-        + "(8302, unless 'ports.serf_wan' sets another port).";
-
     /// <summary>
     /// Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are
     /// unknown.
@@ -123,6 +119,7 @@ internal static partial class WanChecks
         }
 
         var showMembers = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");
+        Suggestion showFacts = Suggestion.ShowFacts(subject.Name);
         string[] lostDatacenters =
         [
             .. FindDatacenters(WanStatus.Disconnected),
@@ -132,8 +129,8 @@ internal static partial class WanChecks
         if (lostDatacenters.Length > 0)
         {
             return CheckVerdict.Failed(
-                $"No server of {Phrases.List(lostDatacenters)} is alive in the WAN pool. {Requirements}",
-                showMembers,
+                $"No server of {Phrases.List(lostDatacenters)} is alive in the WAN pool. The cause is not known.",
+                showFacts,
                 lostDatacenters
             );
         }
@@ -143,9 +140,8 @@ internal static partial class WanChecks
         {
             return CheckVerdict.Failed(
                 $"Gossip reaches {Phrases.List(failingDatacenters)}, but requests fail: "
-                    + $"{Phrases.EndWithPeriod(wan.Failures[firstDatacenter])} All servers must trust each other's "
-                    + "certificates, and reach each other on port 8300.",
-                new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
+                    + Phrases.EndWithPeriod(wan.Failures[firstDatacenter]),
+                showFacts,
                 failingDatacenters
             );
         }
@@ -182,9 +178,8 @@ internal static partial class WanChecks
         // The other datacenter may not exist yet.
         return wan.OtherDatacenters is []
             ? CheckVerdict.Warning(
-                $"The servers have not joined another datacenter through {Phrases.List(wan.JoinAddresses)}. "
-                    + $"{Requirements}",
-                showMembers
+                $"The servers have not joined another datacenter through {Phrases.List(wan.JoinAddresses)}.",
+                showFacts
             )
             : CheckVerdict.Passed($"Connected to {Phrases.List(wan.OtherDatacenters)}.");
 

@@ -208,14 +208,13 @@ internal static class ApplicationsCheck
             && observation.Policies is [_, ..] policies
         )
         {
-            // The policy can admit the applications, and keep out only this Pod.
             string policyNames = string.Join(" or ", policies.Select(static name => $"'{name}'"));
             return new CheckVerdict(
                 CheckResult.Unknown,
-                $"{DescribeFailedStep(result)}, probably because of the NetworkPolicy {policyNames}. "
-                    + "Allow this connection for your applications, and for this check's Pod, "
-                    + "which has the label app.kubernetes.io/managed-by=consulpets.",
-                new Suggestion.Show($"kubectl describe networkpolicy {policies[0]}"),
+                $"{DescribeFailedStep(result)}, and the cause is not known. The NetworkPolicy {policyNames} "
+                    + "selects the servers, and might keep out only this check's Pod, which has the label "
+                    + "app.kubernetes.io/managed-by=consulpets.",
+                Suggestion.ShowFacts(subject.Name),
                 [service]
             );
         }

@@ -14,7 +14,7 @@ internal sealed record ObservedApplications(IReadOnlyList<ListedService> Service
 
     public IReadOnlyList<EndpointResult> Results { get; init; } = [];
 
-    /// <summary>The NetworkPolicies that apply to the servers or to the Pod. Only read if a step has failed.</summary>
+    /// <summary>The NetworkPolicies that select the servers. Only read if a step has failed.</summary>
     public IReadOnlyList<string> Policies { get; init; } = [];
 }
 

@@ -152,8 +152,7 @@ internal static class MeshCACheck
 
         string reason = error is null
             ? "The cause is not known."
-            : $"The leader logs: {LogTail.Quote(error.Text)} "
-                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.";
+            : $"The leader logs: {LogTail.Quote(error.Text)} {Runbook}";
         return CheckVerdict.Failed($"{Harm}, because the mesh has no CA. {reason}", null) with
         {
             LacksCause = error is null,
@@ -164,10 +163,7 @@ internal static class MeshCACheck
     {
         if (fault.Result == SigningResult.TimedOut)
         {
-            return CheckVerdict.Failed(
-                $"{Harm}, because the CA does not respond. Check that the servers can reach its provider. {Runbook}",
-                null
-            );
+            return CheckVerdict.Failed($"{Harm}, because the CA does not respond. {Runbook}", null);
         }
 
         // If the CA has not started, only the log says why.

@@ -81,7 +81,7 @@ internal static class ServiceTrafficCheck
         var expectation = new DnsExpectation([.. view.Instances.Select(static instance => instance.Address)])
         {
             IsComplete = view.IsComplete,
-            IsHidden = view.RequireIsPublic() is false,
+            IsHidden = view.RequireIsPublic() is false && !view.HasDnsToken,
             IsOptional = canBeInMesh,
             IsDomainKnown = view.RequireSettings() is not null,
             IsRequired = view.DnsName is not null,
