@@ -1,4 +1,4 @@
-# The additional permissions to see the whole mesh of consul-k8s: for the check Mesh of -Deep, Test-ConsulService, Restore-ConsulSnapshot, and Update-ConsulCA.
+# The additional permissions to see the whole mesh of consul-k8s: for the check Mesh, Test-ConsulService, Restore-ConsulSnapshot, and Update-ConsulCA.
 # Without them, these commands see only the Pods in the namespace of the servers, and say what they have not checked.
 # The role shows the specifications of all Pods and their workloads, with the values of their variables.
 #

@@ -214,7 +214,7 @@ internal sealed class BackupReader(KubernetesApi api)
             KubeConfig = api.Connection.Choice.KubeConfig,
         };
 
-    private static BackupReport? FindReport(JsonElement pod, string setName)
+    public static BackupReport? FindReport(JsonElement pod, string setName)
     {
         BackupReport? report = ParseReport(pod, setName);
         return report?.Problem is { } problem ? report with { Problem = SecretPatterns.Hide(problem) } : report;

@@ -21,6 +21,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         string jobName = await StartAsync(cancellationToken);
         IsStarted = true;
         bool succeeded = false;
+        bool hasWarned = false;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, $"job-name={jobName}", null)
             .Watch(KubernetesResource.Jobs, null, $"metadata.name={jobName}");
@@ -74,6 +75,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                     : "there is no Pod yet";
             }
 
+            hasWarned = hasWarned || WarnAboutFailedAttempt(liveJob, pods);
             JsonElement pod = pods.MaxBy(static pod => pod.Created());
             string lastContainer =
                 DestinationPod.GetUploadPath(pod).Length > 0
@@ -90,6 +92,25 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             return $"{pod.Name()} is {TemporaryPod.DescribeState(WorkloadReader.ParsePod(pod, lastContainer))}";
         }
     }
+
+    // The second attempt can take minutes. It can also succeed, for example after a drain, so the command continues.
+    private bool WarnAboutFailedAttempt(JsonElement job, IReadOnlyList<JsonElement> pods)
+    {
+        JsonElement[] failedPods = [.. pods.Where(static pod => pod.Text("status", "phase") == "Failed")];
+        if (failedPods is not [var pod] || job.Number("spec", "backoffLimit") == 0)
+        {
+            return false;
+        }
+
+        string problem = DescribeProblem(BackupReader.FindReport(pod, workload.Name));
+        cluster.OnWarning?.Invoke(
+            $"The first attempt to back up '{target}' failed: {problem}. Kubernetes tries once more."
+        );
+        return true;
+    }
+
+    private static string DescribeProblem(BackupReport? report) =>
+        report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason";
 
     // At its deadline, a Pod frees the quota and the volume, and keeps its result. A Job with a second attempt would
     // then save another backup.
@@ -155,10 +176,9 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             return newBackup;
         }
 
-        string problem = report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason";
         throw new ConsulPetsException(
             ErrorId.BackupRunFailed,
-            $"The backup of '{target}' failed: {problem}.",
+            $"The backup of '{target}' failed: {DescribeProblem(report)}.",
             "Fix the problem, then run: "
                 + $"{workload.Scope.FormatCommand($"Enable-ConsulBackup {workload.Name} -RunNow")}",
             target

@@ -80,6 +80,13 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
+        KubernetesResource[] resources = await ListResourcesAsync(apiVersion, cancellationToken);
+        return resources.FirstOrDefault(resource => resource.Kind == kind);
+    }
+
+    /// <summary>Returns the resources of an API version; none if the cluster does not serve it.</summary>
+    public async Task<KubernetesResource[]> ListResourcesAsync(string apiVersion, CancellationToken cancellationToken)
+    {
         string[] parts = apiVersion.Split('/');
         string path =
             parts.Length == 1
@@ -88,22 +95,22 @@ internal sealed partial class KubernetesApi
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, cancellationToken);
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
-            return null;
+            return [];
         }
 
         JsonElement answer = await ReadAsync(new KubernetesCall("get", path, null, null), response, cancellationToken);
-        return answer
-            .Items("resources")
-            .Where(resource =>
-                resource.Text("kind") == kind && !resource.Text("name").Contains('/', StringComparison.Ordinal)
-            )
-            .Select(resource => new KubernetesResource(
-                parts.Length == 1 ? string.Empty : parts[0],
-                parts[^1],
-                resource.Text("name"),
-                kind,
-                resource.Is("namespaced")
-            ))
-            .FirstOrDefault();
+        return
+        [
+            .. answer
+                .Items("resources")
+                .Where(static resource => !resource.Text("name").Contains('/', StringComparison.Ordinal))
+                .Select(resource => new KubernetesResource(
+                    parts.Length == 1 ? string.Empty : parts[0],
+                    parts[^1],
+                    resource.Text("name"),
+                    resource.Text("kind"),
+                    resource.Is("namespaced")
+                )),
+        ];
     }
 }

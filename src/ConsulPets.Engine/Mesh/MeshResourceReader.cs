@@ -14,17 +14,16 @@ internal static class MeshResourceReader
         CancellationToken cancellationToken
     )
     {
+        KubernetesResource[] served = await api.ListResourcesAsync(
+            $"{ResourceKind.Group}/{ResourceKind.Version}",
+            cancellationToken
+        );
         MeshResource[][] lists = await Task.WhenAll(kinds.Select(ListKindAsync));
         return [.. lists.SelectMany(static list => list)];
 
         async Task<MeshResource[]> ListKindAsync(ResourceKind kind)
         {
-            KubernetesResource? resource = await api.FindResourceAsync(
-                $"{ResourceKind.Group}/{ResourceKind.Version}",
-                kind.Name,
-                cancellationToken
-            );
-            if (resource is null)
+            if (served.FirstOrDefault(item => item.Kind == kind.Name) is not { } resource)
             {
                 return [];
             }

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Reads Consul's log formats: text before 1.7, text since 1.7, JSON, and the text of consul-k8s.</summary>
+/// <summary>Reads Consul's log formats: text before 1.7, text since 1.7, JSON, and those of consul-k8s.</summary>
 internal static partial class LogParser
 {
     /// <param name="previousEntry">The previous line. Stack traces and long values continue it.</param>
@@ -54,6 +54,17 @@ internal static partial class LogParser
             );
         }
 
+        if (LibraryLinePattern().Match(line) is { Success: true, Groups: var fields })
+        {
+            string libraryLevel = fields["level"].Value switch
+            {
+                "I" => "INFO",
+                "E" or "F" => "ERROR",
+                _ => "WARN",
+            };
+            return Create(previousEntry, string.Empty, libraryLevel, string.Empty, fields["message"].Value);
+        }
+
         // Consul prints its banner, and the reason why it cannot start, with the same arrow. The entry point of the
         // image runs chown and su-exec.
         Match headline = HeadlinePattern().Match(line);
@@ -68,7 +79,11 @@ internal static partial class LogParser
 
     private static ConsulPetLogEntry? FromJson(ConsulPetLogEntry previousEntry, string line)
     {
-        if (!line.StartsWith('{') || !line.Contains("\"@message\"", StringComparison.Ordinal))
+        bool isOfConsul = line.Contains("\"@message\"", StringComparison.Ordinal);
+        bool isOfInjector =
+            line.StartsWith("{\"level\":", StringComparison.Ordinal)
+            && line.Contains("\"msg\"", StringComparison.Ordinal);
+        if (!line.StartsWith('{') || !(isOfConsul || isOfInjector))
         {
             return null;
         }
@@ -79,17 +94,20 @@ internal static partial class LogParser
             JsonElement root = document.RootElement;
             string ReadField(string name) =>
                 root.TryGetProperty(name, out JsonElement value) ? value.ToString() : string.Empty;
+            string[] names = isOfConsul
+                ? ["@timestamp", "@level", "@module", "@message"]
+                : ["ts", "level", "logger", "msg", "stacktrace"];
             string fields = string.Concat(
                 root.EnumerateObject()
-                    .Where(static property => !property.Name.StartsWith('@'))
+                    .Where(property => !property.Name.StartsWith('@') && !names.Contains(property.Name))
                     .Select(static property => $" {property.Name}={property.Value.GetRawText()}")
             );
             return Create(
                 previousEntry,
-                ReadField("@timestamp"),
-                ReadField("@level"),
-                ReadField("@module"),
-                ReadField("@message") + (fields.Length > 0 ? $":{fields}" : null)
+                ReadField(names[0]),
+                ReadField(names[1]),
+                ReadField(names[2]),
+                ReadField(names[3]) + (fields.Length > 0 ? $":{fields}" : null)
             );
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
@@ -118,6 +136,10 @@ internal static partial class LogParser
             + @"(?: \[(?<level>[A-Z]+)\] +(?:(?<component>[\w.-]+): )?|\t(?<level>[A-Z]+)\t)(?<message>.*)"
     )]
     private static partial Regex TextLinePattern();
+
+    // The client of Kubernetes and the HTTP server of Go write to the log of a program in formats of their own.
+    [GeneratedRegex(@"^(?:(?<level>[IWEF])\d{4} \S+ +\d+ \S+\] |\d{4}/\d\d/\d\d \S+ (?=http: ))(?<message>.*)")]
+    private static partial Regex LibraryLinePattern();
 
     [GeneratedRegex(
         "^(?:panic: |fatal error: |chown: |su-exec: |==> (?<banner>Starting|Consul agent running|Log "

@@ -6,7 +6,7 @@ namespace ConsulPets.Services;
 /// <param name="isSynced">Whether catalog sync registers the service.</param>
 internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents components, bool isSynced)
 {
-    /// <summary>The components that can register the service, and have no working Pod for it.</summary>
+    /// <summary>The components that can register the service, and have no working Pod for it or keep failing.</summary>
     public IEnumerable<ObservedComponent> Stopped => components.Items.Where(IsStopped);
 
     private bool NeedsInjector =>
@@ -93,6 +93,6 @@ internal sealed class ServiceRegistrar(ServiceState service, ObservedComponents 
             ObservedComponent.Sync => !NeedsInjector && (isSynced || service.Catalog.Instances.Count == 0),
             _ => false,
         };
-        return canRegister && component.WorkingCount == 0;
+        return canRegister && (component is { WorkingCount: 0 } or { Error.IsLasting: true });
     }
 }

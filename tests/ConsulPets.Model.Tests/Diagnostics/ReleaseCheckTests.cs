@@ -19,13 +19,14 @@ public sealed class ReleaseCheckTests
 
     [Theory]
     [InlineData("failed to delete resource: it is forbidden", "resource-policy=keep", false)]
-    [InlineData("cannot patch the Service", "Correct that", false)]
-    [InlineData("context deadline exceeded", "Correct that", true)]
-    public void Failure_is_quoted_with_its_cure(string reason, string cure, bool followsOtherWarnings)
+    [InlineData("cannot patch the Service", null, false)]
+    [InlineData("context deadline exceeded", null, true)]
+    public void Failure_is_quoted_with_a_cure_that_applies(string reason, string? cure, bool followsOtherWarnings)
     {
         CheckVerdict verdict = Evaluate(Release("failed", reason: reason));
 
         Assert.Matches($"{reason}.*{cure}", verdict.Detail);
+        Assert.Equal(cure is null, verdict.LacksCause);
         Assert.Equal(followsOtherWarnings, verdict.IsMinor);
     }
 

@@ -13,13 +13,13 @@ public class RepeatedLineTests
     private static readonly int[] Steady = [45, 35, 25, 15, 5];
 
     [Fact]
-    public void Unknown_error_in_the_work_of_a_server_is_a_warning_with_its_rate()
+    public void Unknown_error_in_the_work_of_a_server_is_a_warning_with_how_often_and_since_when()
     {
         ConsulPetSetCheck check = Check(GivenLog.Of("consul-1", Unknown, Steady));
 
         Assert.Equal((CheckResult.Warning, "consul-1"), (check.Result, check.Target.Single()));
         Assert.StartsWith(
-            "consul-1 logs 6 times a minute: \"agent.server.future: failed to frob",
+            "consul-1 logged this 5 times between 45 seconds ago and 5 seconds ago: \"agent.server.future: failed",
             check.Detail,
             StringComparison.Ordinal
         );
@@ -74,7 +74,7 @@ public class RepeatedLineTests
             .Run();
 
         Assert.Equal(("Serving", result), (checks[0].Name, checks[0].Result));
-        Assert.Contains("logs 6 times a minute", checks[0].Detail, StringComparison.Ordinal);
+        Assert.Contains("logged this 5 times", checks[0].Detail, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -97,10 +97,23 @@ public class RepeatedLineTests
     [InlineData("[WARN]  agent.auto_config: bootstrap_expect > 0: expecting 3 servers")]
     public void Line_of_normal_work_is_not_shown(string line) =>
         Assert.DoesNotContain(
-            "times a minute",
+            "logged this",
             Check(GivenLog.Of("consul-1", line, Steady)).Detail,
             StringComparison.Ordinal
         );
+
+    [Theory]
+    [InlineData("agent.server.raft: failed to heartbeat to: error=\"x509: certificate has expired\"")]
+    [InlineData("agent.http: Request error: url=/v1/acl/login error=\"Post https://a/tokenreviews: i/o timeout\"")]
+    [InlineData("agent.http: Request error: url=/v1/agent/token/agent error=\"write /a: no space left on device\"")]
+    public void Error_that_does_not_show_its_cure_is_only_quoted(string line)
+    {
+        ConsulPetSetCheck check = Check(GivenLog.Of("consul-1", $"[ERROR] {line}", Steady));
+
+        Assert.Equal(CheckResult.Warning, check.Result);
+        Assert.EndsWith("\".", check.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("Get-ConsulDiagnostic", check.Fix, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Agents_that_try_to_join_twice_a_minute_are_named()

@@ -28,11 +28,11 @@ public class ServingCheckTests
         """error="Post \"https://kubernetes.default.svc/apis\": tls: x509: unknown authority" """,
         "The server"
     )]
-    [InlineData("""error="tls: failed to verify certificate: x509: unknown authority" """, "A client")]
-    public void Certificate_error_of_an_outgoing_request_belongs_to_the_server(string text, string culprit)
+    [InlineData("""error="tls: failed to verify certificate: x509: unknown authority" """, null)]
+    public void Certificate_error_of_an_outgoing_request_belongs_to_the_server(string text, string? culprit)
     {
-        var line = new RepeatedLine(new(ConsulLogLevel.Error, text), ["consul-0"], PerMinute: 6);
-        Assert.StartsWith(culprit, LineMeanings.Classify(line).Text, StringComparison.Ordinal);
+        LineMeaning meaning = LineMeanings.Classify(new(ConsulLogLevel.Error, text), LogOrigin.Server);
+        Assert.Equal((true, culprit), (meaning.IsHarmful, meaning.Text?[.."The server".Length]));
     }
 
     [Theory]

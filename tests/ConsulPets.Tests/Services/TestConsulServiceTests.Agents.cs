@@ -62,11 +62,12 @@ public sealed partial class TestConsulServiceTests
     }
 
     [Fact]
-    public void Healthy_component_costs_no_log_and_no_Events()
+    public void Healthy_component_costs_one_log_and_no_Events()
     {
         AddSync(isReady: true);
         Assert.Matches("These work: sync", CheckComponents());
-        Assert.DoesNotMatch("sync-1/log|involvedObject.uid", string.Join(' ', Server.Requests));
+        Assert.Single(Server.Requests, static read => read.Path.EndsWith("sync-1/log", StringComparison.Ordinal));
+        Assert.DoesNotMatch("involvedObject.uid", string.Join(' ', Server.Requests));
     }
 
     [Fact]

@@ -6,7 +6,8 @@ using ConsulPets.Engine.Mesh;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>
-/// Reads the rest of the Helm release of a set, and its client agents. Healthy ones need one round trip.
+/// Reads the rest of the Helm release of a set, and its client agents. Healthy ones need one round trip, and a
+/// second one for their logs.
 /// </summary>
 internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservation set)
 {
@@ -85,6 +86,8 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
                 ?? serviceFailure,
             HasUnreadPods = !Deep && search.PodCount >= KubernetesApi.PageSize,
         };
+
+        result = await new ComponentLogSampler(cluster, set).AddErrorsAsync(result, cancellationToken);
 
         // Only a dry run shows whether an injector without Pods keeps Kubernetes from creating other Pods.
         if (result.Injector is { } injector && (Deep || injector.Replicas == 0))

@@ -5,10 +5,9 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the Events and the end of the log of a Pod that does not work.</summary>
+/// <summary>Reads the Events and the end of the log of a Pod.</summary>
 internal sealed class PodExplainer(ClusterConnection cluster)
 {
-    private const int MaxLines = 1000;
     private const int MaxBytes = 1_000_000;
 
     public async Task<PodExplanation> ExplainAsync(
@@ -22,12 +21,28 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             cancellationToken
         );
         Result<IReadOnlyList<LogLine>> log = await cluster.ReadEvidenceAsync<IReadOnlyList<LogLine>>(
-            async token => await ReadLogAsync(pod, token),
+            async token => LogTail.Parse((await ReadLogAsync(pod, window: null, token)).Entries),
             cancellationToken
         );
         log.TryGet(out IReadOnlyList<LogLine>? lines, out _);
         var explanation = PodExplanation.Create(pod, await events ?? [], lines ?? [], set);
         return explanation with { IsLogUnreachable = log.Failure is { IsDenied: false } };
+    }
+
+    /// <summary>Returns the warnings and errors that a working Pod has logged in the last minutes.</summary>
+    public async Task<LogTail> ReadRecentErrorsAsync(PodState pod, CancellationToken cancellationToken)
+    {
+        PodState currentRun = pod with { Container = pod.MainContainer, HasRestarted = false };
+        LogEnd log = await ReadLogAsync(currentRun, ComponentError.Window, cancellationToken);
+        IReadOnlyList<LogLine> lines = LogTail.Parse(
+            log.Entries.Where(static entry => RepeatedLine.IsWorthParsing(entry.Text))
+        );
+        return new LogTail(pod.Name, currentRun.Container, lines)
+        {
+            IsFlooded =
+                log is { IsCut: true, Entries: [var first, .., var last] }
+                && last.Time - first.Time < ComponentError.MaxRetryTime,
+        };
     }
 
     /// <summary>Returns the Events of an object. Warnings come first, and the newest of those first.</summary>
@@ -63,13 +78,15 @@ internal sealed class PodExplainer(ClusterConnection cluster)
         };
 
     // The limit of bytes cuts off the newest lines, so a log with long lines is read again with fewer of them.
-    private async Task<IReadOnlyList<LogLine>> ReadLogAsync(PodState pod, CancellationToken cancellationToken)
+    private async Task<LogEnd> ReadLogAsync(PodState pod, TimeSpan? window, CancellationToken cancellationToken)
     {
-        List<string> lines = await ReadLinesAsync(pod, MaxLines, cancellationToken);
+        int maxLines = RepeatedLine.MaxLines;
+        List<string> lines = await ReadLinesAsync(pod, window, maxLines, cancellationToken);
         int bytes = lines.Sum(static line => Encoding.UTF8.GetByteCount(line) + 1);
         if (bytes >= MaxBytes * 0.9)
         {
-            lines = await ReadLinesAsync(pod, Math.Max(1, lines.Count / 4), cancellationToken);
+            maxLines = Math.Max(1, lines.Count / 4);
+            lines = await ReadLinesAsync(pod, window, maxLines, cancellationToken);
         }
 
         var entries = new List<(DateTimeOffset, string)>();
@@ -81,17 +98,23 @@ internal sealed class PodExplainer(ClusterConnection cluster)
             }
         }
 
-        return LogTail.Parse(entries);
+        return new LogEnd(entries, IsCut: lines.Count >= maxLines);
     }
 
     // For a container that waits for its next start, the node returns the run that has ended.
-    private async Task<List<string>> ReadLinesAsync(PodState pod, int maxLines, CancellationToken cancellationToken)
+    private async Task<List<string>> ReadLinesAsync(
+        PodState pod,
+        TimeSpan? window,
+        int maxLines,
+        CancellationToken cancellationToken
+    )
     {
         (string, string?)[] options =
         [
             ("container", pod.Container),
             ("previous", pod.HasRestarted ? "true" : null),
             ("timestamps", "true"),
+            ("sinceSeconds", window?.TotalSeconds.ToString(CultureInfo.InvariantCulture)),
             ("tailLines", maxLines.ToString(CultureInfo.InvariantCulture)),
             ("limitBytes", MaxBytes.ToString(CultureInfo.InvariantCulture)),
         ];
@@ -103,4 +126,7 @@ internal sealed class PodExplainer(ClusterConnection cluster)
 
         return lines;
     }
+
+    /// <param name="IsCut">Whether the limit of lines has left out older ones.</param>
+    private sealed record LogEnd(List<(DateTimeOffset Time, string Text)> Entries, bool IsCut);
 }

@@ -3,8 +3,10 @@ using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Engine.Manifests;
+using ConsulPets.Engine.Mesh;
 using ConsulPets.Engine.Operations;
 using ConsulPets.Engine.Security;
+using ConsulPets.Mesh;
 using static ConsulPets.Diagnostics.SetEvidence;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -76,6 +78,12 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         store.Add(Settings, FindSettingsChangeAsync);
         store.AddComposite(Controller, FindControllerAsync);
         store.AddComposite(Components, token => new ComponentReader(cluster, set) { Deep = isDeep }.ReadAsync(token));
+        store.Add(
+            Resources,
+            token => MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, token),
+            applies: workload.IsFromChart && !isDeep,
+            EvidenceStore.ShortTimeout
+        );
         if (workload.Release is { } release)
         {
             store.AddComposite(Release, new ReleaseReader(cluster, set, release).ReadAsync);

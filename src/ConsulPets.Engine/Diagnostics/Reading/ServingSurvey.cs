@@ -35,6 +35,9 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
         TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
             ? TemporarySelector.FindMostUrgent(listedServices.Select(static service => service.Temporary))
             : null;
+        ServerResults<LogTail> localLogs = (await logs).SelectMany<LogTail>(log =>
+            [WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)]
+        );
         var serving = new ObservedServing
         {
             Reads = answers,
@@ -46,12 +49,24 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             LimitedClients = [.. usages.Items.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)],
             ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
             Throttling = throttling.Items,
-            Logs = (await logs).SelectMany<LogTail>(log =>
-                [WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)]
+            Logs = localLogs.SelectMany<LogTail>(log =>
+                [Filter(log, line => set.ObservedAt - line.Time < RepeatedLine.Window)]
             ),
+            SnapshotLogs =
+            [
+                .. localLogs.Items.Select(static log =>
+                    Filter(log, static line => FailedSnapshotRule.IsRelevant(line.Text))
+                ),
+            ],
         };
         return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
+
+    private static LogTail Filter(LogTail log, Func<LogLine, bool> keeps) =>
+        log with
+        {
+            Lines = [.. log.Lines.Where(keeps)],
+        };
 
     private static LogTail WithLocalTimes(LogTail log, TimeSpan offset) =>
         log with
@@ -106,9 +121,9 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             cluster.Api,
             workload.Namespace,
             pod,
-            RepeatedLine.Window,
+            FailedSnapshotRule.Window,
             RepeatedLine.MaxLines,
-            RepeatedLine.IsWorthParsing,
+            static line => RepeatedLine.IsWorthParsing(line) || FailedSnapshotRule.IsRelevant(line),
             cancellationToken
         );
 

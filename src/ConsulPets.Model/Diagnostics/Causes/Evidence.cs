@@ -112,6 +112,8 @@ internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTi
     /// <summary>The part of Consul that has written it, for example <c>agent.http</c>.</summary>
     public string Component { get; init; } = string.Empty;
 
+    public string FullText => Component.Length > 0 ? $"{Component}: {Text}" : Text;
+
     /// <summary>
     /// The text without the digits of times, addresses, and IDs, which is the same for all lines of a kind.
     /// </summary>
@@ -141,7 +143,7 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
     /// </summary>
     public static readonly TimeSpan RecentWindow = TimeSpan.FromSeconds(45);
 
-    private const int MaxLineLength = 300;
+    public const int MaxLineLength = 300;
 
     // Long enough for the outer calls of a stack trace, which show what the server was doing.
     private const int MaxJoinedLength = 6000;
@@ -152,6 +154,9 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
     /// address, it joins itself, and does not try again.
     /// </summary>
     public IReadOnlyList<LogLine> Start { get; init; } = [];
+
+    /// <summary>Whether the limit of the read has left only the lines of the last seconds.</summary>
+    public bool IsFlooded { get; init; }
 
     /// <summary>Returns the lines without secrets. An error that spans several lines becomes one.</summary>
     public static IReadOnlyList<LogLine> Parse(IEnumerable<(DateTimeOffset Time, string Text)> log)

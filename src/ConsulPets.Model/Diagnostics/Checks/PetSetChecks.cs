@@ -56,7 +56,7 @@ internal static class PetSetChecks
         // which fails a gate.
         new(ColdStartCheck.Name, ColdStartCheck.Run, BreaksLater + 3, Applies: IfAsked(SetEvidence.ColdStart)),
         new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Applies: IsDeep),
-        new(MeshCheck.Name, MeshCheck.Run, ApplicationsFail + 7, Applies: IsDeep),
+        new(MeshCheck.Name, MeshCheck.Run, ApplicationsFail + 7, Applies: MeshCheck.Applies),
     ];
 
     /// <summary>The names that docs/checks.md lists.</summary>

@@ -19,6 +19,7 @@ internal sealed class AgentPodRules(PetSetObservation set)
     {
         pod = pod with
         {
+            MainContainer = agent.Name,
             HasApplication = agent.SharedPod is not null,
             Purpose = agent.SharedPod?.GetPurpose(pod.Owner) ?? AgentPodPurpose.Agent,
         };

@@ -9,6 +9,9 @@ internal enum ComponentHealth
     /// <summary>Some Pods work, and another one has a lasting fault.</summary>
     Degraded,
 
+    /// <summary>Its Pods are ready, but keep logging an error in their own work.</summary>
+    Failing,
+
     /// <summary>A container has exited, and it is too early to say whether that repeats.</summary>
     Restarted,
 
@@ -54,7 +57,12 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
     {
         get
         {
-            ObservedComponent[] broken = [.. Find(ComponentHealth.Down), .. Find(ComponentHealth.Degraded)];
+            ObservedComponent[] broken =
+            [
+                .. Find(ComponentHealth.Down),
+                .. Find(ComponentHealth.Degraded),
+                .. Find(ComponentHealth.Failing),
+            ];
             return broken is [var first, ..] && FindBlockingJob(first) is { } job ? [job, .. broken] : broken;
         }
     }
@@ -86,6 +94,12 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
     public CheckVerdict Describe(ObservedComponent component, CheckVerdict verdict, PodState? pod = null)
     {
         ObservedComponent subject = FindBlockingJob(component) ?? component;
+        if (pod is null && GetHealth(subject) == ComponentHealth.Failing)
+        {
+            string summary = $"The {subject.Id} is ready, but keeps failing. {verdict.Detail}".TrimEnd();
+            return subject.Error!.AddTo(verdict with { Detail = summary }, now);
+        }
+
         pod = subject.IsJob || pod is null ? subject.FindFaultyPod(now) : pod;
         string?[] sentences = subject.IsJob ? DescribeJob(subject, pod!) : DescribeWorkload(subject, pod);
         string detail = string.Join(' ', sentences.OfType<string>().Append(verdict.Detail)).TrimEnd();
@@ -144,6 +158,11 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
         PodState[] pods = [.. component.LivePods];
         if (!component.LacksPods(now) && !pods.Any(pod => component.HasLastingFault(pod, now)))
         {
+            if (component.Error is { IsLasting: true })
+            {
+                return ComponentHealth.Failing;
+            }
+
             if (pods.Any(static pod => pod.IsApplication && (!pod.IsWorking || pod.HasRecentFault)))
             {
                 return ComponentHealth.ApplicationFault;

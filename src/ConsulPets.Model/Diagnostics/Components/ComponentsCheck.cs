@@ -77,9 +77,24 @@ internal static class ComponentsCheck
             );
         }
 
-        return injectionFault is null
-            ? Summarize(components, faults)
-            : CheckVerdict.Skipped("A new Pod gets no sidecar yet, but the injector has just started, so check again.");
+        if (injectionFault is not null)
+        {
+            return CheckVerdict.Skipped(
+                "A new Pod gets no sidecar yet, but the injector has just started, so check again."
+            );
+        }
+
+        ComponentError[] errors = [.. components.Items.Select(static item => item.Error).OfType<ComponentError>()];
+        if (Array.Find(errors, static error => error.Line.Meaning.IsHarmful) is { } newError)
+        {
+            string detail =
+                $"The {newError.Pod.Owner} is ready, but logs an error. "
+                + "A start, an upgrade, or an election can explain that, so check again in two minutes.";
+            return newError.AddTo(CheckVerdict.Skipped(detail), now);
+        }
+
+        CheckVerdict summary = Summarize(components, faults);
+        return errors is [var note, ..] ? note.AddTo(summary with { IsNotable = true }, now) : summary;
     }
 
     private static bool IsNeededForInjection(ObservedComponent component) =>
@@ -129,10 +144,12 @@ internal static class ComponentsCheck
         {
             IsNotable = notes.Any(static note => note is not null),
         };
-        return verdict.NameUnread(
-            "agents in the rest of this large namespace, which -Deep reads",
-            components.HasUnreadPods
-        );
+        return verdict
+            .NameUnread("agents in the rest of this large namespace, which -Deep reads", components.HasUnreadPods)
+            .NameUnread(
+                $"the logs of {Phrases.Count(components.UnreadLogCount, "Pod")}",
+                components.UnreadLogCount > 0
+            );
 
         string? List(ComponentHealth health, string heading) =>
             GetNames(faults.Find(health)) is [_, ..] names ? $"{heading}: {Phrases.List(names, maxNames: 6)}." : null;

@@ -27,6 +27,9 @@ internal sealed record ObservedComponent(WorkloadId Id, string Role, IReadOnlyLi
     /// <summary>The explanation of the Pod that <see cref="FindFaultyPod"/> returns. Null if it was not read.</summary>
     public PodExplanation? Explanation { get; init; }
 
+    /// <summary>What its working Pods keep logging. Null if there is no such line, or if no log was read.</summary>
+    public ComponentError? Error { get; init; }
+
     /// <summary>Null for other components, and for an injector without Pods.</summary>
     public InjectorSettings? InjectorSettings { get; init; }
 
@@ -142,6 +145,9 @@ internal sealed record ObservedComponents(IReadOnlyList<ObservedComponent> Items
 
     /// <summary>Whether the namespace has more Pods than were searched for agents.</summary>
     public bool HasUnreadPods { get; init; }
+
+    /// <summary>How many working Pods have a log that was left out, or that could not be read.</summary>
+    public int UnreadLogCount { get; init; }
 
     public Result<InjectionResult> Injection { get; init; } = new(ObservedFailure.NotApplicable);
 

@@ -55,6 +55,9 @@ internal sealed record PodState(string Namespace, string Name, string Uid, strin
     /// <summary>Whether one of its containers runs an agent, which can belong to other servers.</summary>
     public bool HasAgent { get; init; }
 
+    /// <summary>The container of its client agent for these servers, or else <see cref="Container"/>.</summary>
+    public string MainContainer { get; init; } = Container;
+
     /// <summary>Whether it has a client agent for these servers, and another container.</summary>
     public bool HasApplication { get; init; }
 

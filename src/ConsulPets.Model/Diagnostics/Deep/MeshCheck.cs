@@ -7,8 +7,17 @@ internal static class MeshCheck
 {
     public const string Name = "Mesh";
 
+    /// <summary>Without -Deep, the check judges only the custom resources of a release with an injector.</summary>
+    public static bool Applies(CollectedEvidence evidence) =>
+        PetSetChecks.IsDeep(evidence) || evidence.Find(SetEvidence.Components)?.Injector is not null;
+
     public static CheckVerdict Run(CheckSubject subject)
     {
+        if (!subject.IsDeep && subject.Find(SetEvidence.Components)?.Injector is { } injector)
+        {
+            return MeshHealth.CheckOnlyResources(subject, injector);
+        }
+
         MeshFaults? faults = subject.Read(SetEvidence.Mesh).IfRead();
         if (faults is { HasFaults: true })
         {

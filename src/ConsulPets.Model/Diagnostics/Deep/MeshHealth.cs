@@ -8,11 +8,45 @@ namespace ConsulPets.Diagnostics;
 /// </summary>
 internal static class MeshHealth
 {
+    // Resources that are applied together can need each other, and the injector retries within seconds.
+    private static readonly TimeSpan FirstSyncTime = TimeSpan.FromSeconds(30);
+
     /// <summary>Returns null if the mesh is healthy, or if only single applications are not.</summary>
     public static CheckVerdict? Check(MeshView view, PetSetObservation set)
     {
-        CheckVerdict? resources = CheckResources(view, set);
+        IEnumerable<PodState> injectors =
+            from pod in view.Injectors
+            select new PodState(pod.Id.Namespace, pod.Id.Name, string.Empty, string.Empty)
+            {
+                Since = pod.Started ?? pod.UnreadySince ?? default,
+            };
+        CheckVerdict? resources = CheckResources(view, set, [.. injectors]);
         return resources is { Result: CheckResult.Warning } ? resources : CheckProxies(view) ?? resources;
+    }
+
+    /// <summary>Judges the custom resources by their status, without Consul's config entries.</summary>
+    public static CheckVerdict CheckOnlyResources(CheckSubject subject, ObservedComponent injector)
+    {
+        Result<IReadOnlyList<MeshResource>> result = subject.Read(SetEvidence.Resources);
+        if (!result.TryGet(out IReadOnlyList<MeshResource>? resources, out ObservedFailure? failure))
+        {
+            return CapacityChecks.SkipAsUnreadable(SetEvidence.Resources.Name, failure);
+        }
+
+        // Only the entry shows whether another datacenter applies the rules of a resource with a conflict.
+        PetSetObservation set = subject.Observation;
+        bool isOnlyDatacenter =
+            subject.Find(SetEvidence.Wan) is { } wan && wan.Members.All(member => member.Datacenter == wan.Datacenter);
+        MeshResource[] judgedResources = [.. resources.Where(resource => isOnlyDatacenter || !resource.HasConflict)];
+        var view = new MeshView(set.ObservedAt, set.Consul?.Datacenter) { Resources = judgedResources };
+        string summary = $"Found no fault in the status of {Phrases.Count(judgedResources.Length, "custom resource")}.";
+        CheckVerdict verdict = CheckResources(view, set, [.. injector.LivePods]) ?? CheckVerdict.Passed(summary);
+        return verdict
+            .NameUnread(
+                "the resources whose entries another datacenter can manage",
+                judgedResources.Length < resources.Count
+            )
+            .NameUnread("the rest of the mesh, which -Deep reads", isUnread: true);
     }
 
     public static IEnumerable<string> GetNotes(MeshView view)
@@ -95,7 +129,7 @@ internal static class MeshHealth
         }
     }
 
-    private static CheckVerdict? CheckResources(MeshView view, PetSetObservation set)
+    private static CheckVerdict? CheckResources(MeshView view, PetSetObservation set, PodState[] injectors)
     {
         MeshResource[] resources =
         [
@@ -124,11 +158,16 @@ internal static class MeshHealth
         // The injector tries again after an error of Consul, and a new injector first waits for its Lease.
         bool hasJustStarted = set
             .Pods.Select(static pod => (DateTimeOffset?)(pod.RunningSince ?? pod.Created))
-            .Concat(view.Injectors.Select(static injector => injector.Started ?? injector.UnreadySince))
+            .Concat(injectors.Select(static injector => (DateTimeOffset?)injector.Since))
             .Any(start => view.Taken - start < InjectorLease.MaxTakeoverTime);
         if (hasJustStarted)
         {
             return CheckVerdict.Skipped($"{problem} A server or the injector has just started, so check again.");
+        }
+
+        if (resources.All(resource => view.Taken - resource.Since < FirstSyncTime))
+        {
+            return CheckVerdict.Skipped($"{problem} It is new, so check again.");
         }
 
         if (first.Reason is [_, ..])
@@ -136,7 +175,7 @@ internal static class MeshHealth
             return CheckVerdict.Warning($"{problem} Its status has the error.", first.SuggestShow(), names);
         }
 
-        return view.Injectors.FirstOrDefault() is { Id: var injector }
+        return injectors is [var injector, ..]
             ? CheckVerdict.Warning(
                 $"{problem} The cause is not known. Search the log of the injector for its name.",
                 new Suggestion.Show($"kubectl logs {injector.Name} --tail 200 --namespace {injector.Namespace}"),

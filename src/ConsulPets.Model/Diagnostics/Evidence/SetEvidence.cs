@@ -60,6 +60,9 @@ internal static class SetEvidence
     /// <summary>The comparison of the config entries, which replaces <see cref="Data"/> without -Deep.</summary>
     public static readonly EvidenceKey<DataSurvey> Entries = new("the config entries");
 
+    /// <summary>The custom resources of the chart, which replace <see cref="Mesh"/> without -Deep.</summary>
+    public static readonly EvidenceKey<IReadOnlyList<MeshResource>> Resources = new("the custom resources");
+
     public static readonly EvidenceKey<ObservedStart> ColdStart = new("what a new Pod needs");
     public static readonly EvidenceKey<ObservedApplications> Applications = new("how applications reach Consul");
     public static readonly EvidenceKey<DataSurvey> Data = new("the data of the servers");

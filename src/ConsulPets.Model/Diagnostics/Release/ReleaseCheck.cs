@@ -102,10 +102,10 @@ internal static partial class ReleaseCheck
             return AddJob(finding with { Detail = $"{subject} {state}: {quotation}" }, release.Job);
         }
 
-        string remedy = RefusedDeletionPattern().IsMatch(revision.Reason)
-            ? "Do not remove what protects these objects. Annotate them with 'helm.sh/resource-policy=keep' before "
+        string? remedy = RefusedDeletionPattern().IsMatch(revision.Reason)
+            ? " Do not remove what protects these objects. Annotate them with 'helm.sh/resource-policy=keep' before "
                 + "you upgrade again."
-            : "Correct that before you upgrade again.";
+            : null;
 
         // After a timeout, other checks report each Pod that is still not ready.
         bool hasTimedOut = TimeoutPattern().IsMatch(revision.Reason);
@@ -113,7 +113,8 @@ internal static partial class ReleaseCheck
         return finding with
         {
             Result = wasApplied ? CheckResult.Warning : finding.Result,
-            Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)} {remedy}",
+            Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)}{remedy}",
+            LacksCause = remedy is null,
             IsMinor = hasTimedOut,
         };
     }

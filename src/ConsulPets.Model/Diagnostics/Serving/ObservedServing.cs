@@ -34,6 +34,9 @@ internal sealed record ObservedServing
 
     /// <summary>The warnings and errors of the last minutes, with times of this machine's clock.</summary>
     public ServerResults<LogTail> Logs { get; init; } = new([]);
+
+    /// <summary>The lines about snapshots, which reach further back.</summary>
+    public IReadOnlyList<LogTail> SnapshotLogs { get; init; } = [];
 }
 
 /// <param name="Servers">The servers whose Pods it selects.</param>

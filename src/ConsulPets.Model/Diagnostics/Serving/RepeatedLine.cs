@@ -2,11 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>A warning or an error that servers keep logging now.</summary>
-/// <param name="Last">The newest occurrence.</param>
-internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> Servers, double PerMinute)
+/// <summary>A warning or an error that Pods keep logging now.</summary>
+/// <param name="Lines">Its occurrences, oldest first.</param>
+internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadOnlyList<string> Pods, LogOrigin Origin)
 {
-    /// <summary>How much of each log is read. Consul repeats some attempts only every four minutes.</summary>
+    /// <summary>How much of a server's log counts. Consul repeats some attempts only every four minutes.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
 
     /// <summary>The most lines that are read from each log.</summary>
@@ -16,6 +16,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
 
     // A single event, such as an election, can cause a few lines or a short burst, which is not a lasting problem.
     private const int MinSeriesLines = 3;
+    private const int MinLinesInFloodedLog = 20;
     private static readonly TimeSpan MinSeriesDuration = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan ToleratedPause = TimeSpan.FromSeconds(10);
@@ -28,9 +29,11 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
         "Consul agent running",
     ];
 
-    public string Text => Last.Component.Length > 0 ? $"{Last.Component}: {Last.Text}" : Last.Text;
+    public LogLine Last => Lines[^1];
 
-    public LineMeaning Meaning => LineMeanings.Classify(this);
+    public string Text => Last.FullText;
+
+    public LineMeaning Meaning => field ??= LineMeanings.Classify(Last, Origin);
 
     /// <summary>The address of the client that has caused the newest line. Null if the line names none.</summary>
     public string? Sender =>
@@ -42,7 +45,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
         || MeshCALog.ShowsStart(line)
         || RecoveryMessages.Any(text => line.Contains(text, StringComparison.Ordinal));
 
-    /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
+    /// <summary>Returns the warnings and errors that are about the present state of a program.</summary>
     public static LogLine[] GetCurrentWarnings(LogTail log)
     {
         var lines = new List<LogLine>();
@@ -70,13 +73,18 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     /// <summary>
     /// Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.
     /// </summary>
-    public static IReadOnlyList<RepeatedLine> FindAll(IEnumerable<LogTail> logs, DateTimeOffset now)
+    public static IReadOnlyList<RepeatedLine> FindAll(
+        IEnumerable<LogTail> logs,
+        DateTimeOffset now,
+        LogOrigin origin = LogOrigin.Server
+    )
     {
+        TimeSpan window = origin == LogOrigin.Server ? RecentWindow : ComponentError.Window;
         RepeatedLine[] lines =
         [
-            .. logs.SelectMany(log => FindOngoingSeries(log, now))
+            .. logs.SelectMany(log => FindOngoingSeries(log, window, now))
                 .GroupBy(static series => series.Signature)
-                .Select(Merge)
+                .Select(series => Merge(series, origin))
                 .Where(static line => !line.Meaning.IsRoutine),
         ];
         return
@@ -84,73 +92,93 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
             .. lines
                 .OrderBy(RankHarmfulFirst)
                 .ThenByDescending(static line => line.Last.Level)
-                .ThenByDescending(static line => line.PerMinute),
+                .ThenByDescending(static line => line.Lines.Count),
         ];
 
         static int RankHarmfulFirst(RepeatedLine line) => line.Meaning.IsHarmful ? 0 : 1;
     }
 
-    /// <summary>Returns the servers, the rate, the line, and what it means.</summary>
-    /// <param name="pods">The names of Pods by their addresses.</param>
-    public string Describe(IReadOnlyDictionary<string, string> pods)
+    /// <summary>Returns the Pods, how often and since when they have logged the line, and the line.</summary>
+    public string Quote(DateTimeOffset now)
     {
-        string rate = FormattableString.Invariant($"{Math.Max(2, Math.Round(PerMinute))} times a minute");
+        string first = Progress.FormatAge(now - Lines[0].Time);
+        string last = Progress.FormatAge(now - Last.Time);
+        string? count = Lines.Count > 1 ? $"{Phrases.Count(Lines.Count, "time")} " : null;
+        string period = first == last ? last : $"between {first} and {last}";
+        return $"{Phrases.List(Pods)} logged this {count}{period}: {QuoteText()}";
+    }
+
+    /// <summary>Returns the quotation, who has caused the line, and what it means.</summary>
+    /// <param name="pods">The names of Pods by their addresses.</param>
+    public string Describe(IReadOnlyDictionary<string, string> pods, DateTimeOffset now)
+    {
         string? sender =
             Sender is { } address && pods.TryGetValue(address, out string? pod)
                 ? $" The sender is the Pod '{pod}'."
                 : null;
-        string verb = Servers.Count == 1 ? "logs" : "log";
-        return $"{Phrases.List(Servers)} {verb} {rate}: {LogTail.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
+        return $"{Quote(now)}{sender} {Meaning.Text}".TrimEnd();
     }
 
-    private static IEnumerable<LineSeries> FindOngoingSeries(LogTail log, DateTimeOffset now) =>
+    // The other fields of a controller can push its error out of the quotation.
+    private string QuoteText()
+    {
+        string error = GetError(Last);
+        bool isTooLong = LogLine.RemoveStack(Text).Length > LogTail.MaxLineLength;
+        return isTooLong && Origin != LogOrigin.Server && error.Length > 0
+            ? LogExcerpt.Quote($"{GetMessage(Last).TrimEnd(':')}: {error}")
+            : LogTail.Quote(Text);
+    }
+
+    private static IEnumerable<LineSeries> FindOngoingSeries(LogTail log, TimeSpan window, DateTimeOffset now) =>
         GetCurrentWarnings(log)
-            .Where(line => now - line.Time < RecentWindow)
+            .Where(line => now - line.Time < window)
             .GroupBy(GetSignature)
             .Select(group => new LineSeries(log.Pod, group.Key, [.. group]))
-            .Where(series => IsOngoing(series.Lines, now));
+            .Where(series => IsOngoing(series.Lines, log.IsFlooded, now));
 
-    private static RepeatedLine Merge(IEnumerable<LineSeries> seriesOfServers)
+    private static RepeatedLine Merge(IEnumerable<LineSeries> seriesOfPods, LogOrigin origin)
     {
-        LogLine newestLine = seriesOfServers.Select(static series => series.Lines[^1]).MaxBy(static line => line.Time)!;
-        string[] servers = [.. seriesOfServers.Select(static series => series.Pod)];
-        double linesPerMinute = seriesOfServers.Sum(static series => GetLinesPerMinute(series.Lines));
-        return new RepeatedLine(newestLine, servers, linesPerMinute);
+        LogLine[] lines = [.. seriesOfPods.SelectMany(static series => series.Lines).OrderBy(static line => line.Time)];
+        return new RepeatedLine(lines, [.. seriesOfPods.Select(static series => series.Pod)], origin);
     }
 
     // The signature consists of the message and its error. The other fields, and all numbers and names in quotes,
     // differ from line to line.
     private static string GetSignature(LogLine line)
     {
-        string message = line.GetMessage();
-        string error = ErrorPattern()
-            .Match(line.Text)
-            .Groups["text"]
-            .Value.Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
-        string textWithoutValues = ValuesPattern().Replace($"{message} {error}", string.Empty);
+        string error = GetError(line).Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
+        string textWithoutValues = ValuesPattern().Replace($"{GetMessage(line)} {error}", string.Empty);
         return $"{line.Component} {textWithoutValues}";
     }
 
+    // The injector writes its fields as JSON.
+    private static string GetMessage(LogLine line) => line.GetMessage().Split(" {\"")[0];
+
+    private static string GetError(LogLine line) => ErrorPattern().Match(line.Text).Groups["text"].Value;
+
     // A flood fills the part of the log that is read in less time than a series needs.
-    private static bool IsOngoing(LogLine[] lines, DateTimeOffset now)
+    private static bool IsOngoing(LogLine[] lines, bool isLogFlooded, DateTimeOffset now)
     {
         TimeSpan duration = lines[^1].Time - lines[0].Time;
-        if (lines.Length < MinSeriesLines || (duration < MinSeriesDuration && lines.Length < MaxLines / 4))
+        bool isFlood = lines.Length >= (isLogFlooded ? MinLinesInFloodedLog : MaxLines / 4);
+        if (lines.Length < MinSeriesLines || (duration < MinSeriesDuration && !isFlood))
         {
             return false;
         }
 
-        TimeSpan longestGap = lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time).Max();
-        TimeSpan timeSinceLastLine = now - lines[^1].Time;
+        TimeSpan[] gaps = [.. lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time)];
+        TimeSpan longestGap = gaps.Max();
         bool isRegular = longestGap < LogTail.RecentWindow || longestGap < 0.75 * duration;
-        return timeSinceLastLine < ToleratedPause || (isRegular && timeSinceLastLine < 1.5 * longestGap);
+
+        // A program that backs off doubles its pause.
+        bool isBackingOff = gaps[^1] > 1.25 * gaps[..^1].Max();
+        TimeSpan expectedPause = (isBackingOff ? 2.5 : 1.5) * longestGap;
+        TimeSpan timeSinceLastLine = now - lines[^1].Time;
+        return timeSinceLastLine < ToleratedPause || (isRegular && timeSinceLastLine < expectedPause);
     }
 
-    private static double GetLinesPerMinute(LogLine[] lines) =>
-        (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
-
     [GeneratedRegex(
-        """\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """,
+        """\[(INFO|DEBUG|TRACE)\]|"@?level":"(info|debug|trace)"|\t(INFO|DEBUG)\t|^I\d{4}\s""",
         RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex RoutineLevelPattern();
@@ -158,12 +186,15 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]
     private static partial Regex SenderPattern();
 
-    [GeneratedRegex(""" err(or)?=("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """( err(or)?=|"err(or)?":\ )("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex ErrorPattern();
 
     [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""", RegexOptions.CultureInvariant)]
     private static partial Regex ValuesPattern();
 
-    /// <summary>The lines of one server that have the same signature, oldest first.</summary>
+    /// <summary>The lines of one Pod that have the same signature, oldest first.</summary>
     private sealed record LineSeries(string Pod, string Signature, LogLine[] Lines);
 }

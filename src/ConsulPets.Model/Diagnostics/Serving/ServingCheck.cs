@@ -26,6 +26,7 @@ internal static class ServingCheck
             routes.FindProblem(),
             LimitRules.CheckRateLimits(set, subject.Get(SetEvidence.Loads).Items),
             LimitRules.CheckConnections(set, serving),
+            FailedSnapshotRule.Check(serving.SnapshotLogs, set.ObservedAt),
             CheckRepeatedErrors(set, serving, lines),
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
@@ -40,6 +41,17 @@ internal static class ServingCheck
             && pod is { Running: true, Ready: true, Deleting: false, IsOutsideService: false }
             && !new Clues(set, new()).IsUnhealthy(pod)
         );
+
+    /// <summary>Returns the time from which the absence of a server no longer explains an error.</summary>
+    public static DateTimeOffset FindRecoveryTime(PetSetObservation set)
+    {
+        IEnumerable<DateTimeOffset?> readinessChanges = set.Pods.Select(static pod => pod.ReadyChanged);
+        IEnumerable<DateTimeOffset?> healthChanges = (set.Consul?.Health ?? []).Select(static health =>
+            health.StableSince
+        );
+        DateTimeOffset lastChange = readinessChanges.Concat(healthChanges).Max() ?? DateTimeOffset.MinValue;
+        return lastChange + LateErrorWindow;
+    }
 
     // The check 'Components' explains its own Pod. The servers' view of that Pod matters only if it shows harm.
     private static RepeatedLine[] FindRepeatedLines(CheckSubject subject)
@@ -170,23 +182,19 @@ internal static class ServingCheck
         IReadOnlyList<RepeatedLine> lines
     )
     {
-        if (Causes.HasSymptoms(set))
+        DateTimeOffset recoveryTime = FindRecoveryTime(set);
+        RepeatedLine? error = lines.FirstOrDefault(line => line.Meaning.IsHarmful && line.Last.Time >= recoveryTime);
+        if (error is null || Causes.HasSymptoms(set))
         {
             return null;
         }
 
-        IEnumerable<DateTimeOffset?> readinessChanges = set.Pods.Select(static pod => pod.ReadyChanged);
-        IEnumerable<DateTimeOffset?> healthChanges = (set.Consul?.Health ?? []).Select(static health =>
-            health.StableSince
+        var verdict = CheckVerdict.Warning(
+            error.Describe(serving.Pods, set.ObservedAt),
+            SuggestLogs(set),
+            [.. error.Pods]
         );
-        DateTimeOffset? recoveryTime = readinessChanges.Concat(healthChanges).Max();
-        RepeatedLine? harmfulLine = lines.FirstOrDefault(line => line.Meaning.IsHarmful && IsAfterRecovery(line));
-        return harmfulLine is null
-            ? null
-            : CheckVerdict.Warning(harmfulLine.Describe(serving.Pods), SuggestLogs(set), [.. harmfulLine.Servers]);
-
-        bool IsAfterRecovery(RepeatedLine line) =>
-            recoveryTime is null || line.Last.Time >= recoveryTime.Value + LateErrorWindow;
+        return verdict with { LacksCause = error.Meaning.Text is null };
     }
 
     private static CheckVerdict Summarize(
@@ -220,7 +228,7 @@ internal static class ServingCheck
             blocks.Length > 0 ? "All servers agree on that, so it counts as your choice." : null,
             services,
             lines.Count > 0 && !hasHarmfulLine ? "These repeated lines show no fault of the servers:" : null,
-            .. lines.Take(MaxQuotations).Select(line => line.Describe(serving.Pods)),
+            .. lines.Take(MaxQuotations).Select(line => line.Describe(serving.Pods, set.ObservedAt)),
             lines.Count > MaxQuotations ? "Get-ConsulPetLog shows further lines that repeat." : null,
         ];
         string detail = string.Join(' ', sentences.OfType<string>());
