@@ -94,9 +94,10 @@ internal static partial class LogParser
             JsonElement root = document.RootElement;
             string ReadField(string name) =>
                 root.TryGetProperty(name, out JsonElement value) ? value.ToString() : string.Empty;
-            string[] names = isOfConsul
-                ? ["@timestamp", "@level", "@module", "@message"]
-                : ["ts", "level", "logger", "msg", "stacktrace"];
+            (string time, string level, string component, string message) = isOfConsul
+                ? ("@timestamp", "@level", "@module", "@message")
+                : ("ts", "level", "logger", "msg");
+            string[] names = [time, level, component, message, "stacktrace"];
             string fields = string.Concat(
                 root.EnumerateObject()
                     .Where(property => !property.Name.StartsWith('@') && !names.Contains(property.Name))
@@ -104,10 +105,10 @@ internal static partial class LogParser
             );
             return Create(
                 previousEntry,
-                ReadField(names[0]),
-                ReadField(names[1]),
-                ReadField(names[2]),
-                ReadField(names[3]) + (fields.Length > 0 ? $":{fields}" : null)
+                ReadField(time),
+                ReadField(level),
+                ReadField(component),
+                ReadField(message) + (fields.Length > 0 ? $":{fields}" : null)
             );
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)

@@ -115,6 +115,12 @@ public class RepeatedLineTests
         Assert.StartsWith("Get-ConsulDiagnostic", check.Fix, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(Unknown, CheckResult.Warning)]
+    [InlineData($"[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a {Denied}", CheckResult.Passed)]
+    public void Error_of_each_minute_is_a_warning_only_in_the_own_work_of_a_server(string line, CheckResult result) =>
+        Assert.Equal(result, Check(GivenLog.Of("consul-1", line, 270, 210, 150, 90, 30)).Result);
+
     [Fact]
     public void Agents_that_try_to_join_twice_a_minute_are_named()
     {

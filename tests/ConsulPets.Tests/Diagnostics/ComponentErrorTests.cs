@@ -95,7 +95,9 @@ public sealed class ComponentErrorTests : FakeShellTest
     [InlineData("Passed", 400, 370, 340, 310, 280, 250)]
     [InlineData("Passed", 9, 8, 7, 6, 5, 4)]
     [InlineData("Skipped", 45, 35, 25, 15, 5)]
-    [InlineData("Skipped", 300, 299, 298, 3, 2, 1)]
+    [InlineData("Passed", 300, 299, 298, 3, 2, 1)]
+    [InlineData("Passed", 590, 300, 270, 240, 210, 180)]
+    [InlineData("Warning", 590, 110, 80, 50, 20)]
     [InlineData("Warning", 280, 275, 270, 260, 240, 200, 120)]
     public void Error_counts_only_if_it_has_lasted_and_goes_on(string result, params int[] secondsAgo)
     {

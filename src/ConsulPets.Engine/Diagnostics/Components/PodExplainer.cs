@@ -33,7 +33,7 @@ internal sealed class PodExplainer(ClusterConnection cluster)
     public async Task<LogTail> ReadRecentErrorsAsync(PodState pod, CancellationToken cancellationToken)
     {
         PodState currentRun = pod with { Container = pod.MainContainer, HasRestarted = false };
-        LogEnd log = await ReadLogAsync(currentRun, ComponentError.Window, cancellationToken);
+        LogEnd log = await ReadLogAsync(currentRun, RepeatedLine.LongWindow, cancellationToken);
         IReadOnlyList<LogLine> lines = LogTail.Parse(
             log.Entries.Where(static entry => RepeatedLine.IsWorthParsing(entry.Text))
         );
@@ -41,7 +41,7 @@ internal sealed class PodExplainer(ClusterConnection cluster)
         {
             IsFlooded =
                 log is { IsCut: true, Entries: [var first, .., var last] }
-                && last.Time - first.Time < ComponentError.MaxRetryTime,
+                && last.Time - first.Time < RepeatedLine.MaxRetryTime,
         };
     }
 

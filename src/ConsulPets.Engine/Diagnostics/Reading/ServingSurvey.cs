@@ -50,23 +50,17 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
             Throttling = throttling.Items,
             Logs = localLogs.SelectMany<LogTail>(log =>
-                [Filter(log, line => set.ObservedAt - line.Time < RepeatedLine.Window)]
+                [log.Filter(line => set.ObservedAt - line.Time < RepeatedLine.Window)]
             ),
             SnapshotLogs =
             [
                 .. localLogs.Items.Select(static log =>
-                    Filter(log, static line => FailedSnapshotRule.IsRelevant(line.Text))
+                    log.Filter(static line => FailedSnapshotRule.IsRelevant(line.Text))
                 ),
             ],
         };
         return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
-
-    private static LogTail Filter(LogTail log, Func<LogLine, bool> keeps) =>
-        log with
-        {
-            Lines = [.. log.Lines.Where(keeps)],
-        };
 
     private static LogTail WithLocalTimes(LogTail log, TimeSpan offset) =>
         log with

@@ -192,6 +192,8 @@ internal sealed record LogTail(string Pod, string Container, IReadOnlyList<LogLi
         return lines;
     }
 
+    public LogTail Filter(Func<LogLine, bool> keeps) => this with { Lines = [.. Lines.Where(keeps)] };
+
     /// <summary>Returns text from outside as a quotation that ends a sentence.</summary>
     public static string Quote(string text)
     {

@@ -5,16 +5,6 @@ namespace ConsulPets.Diagnostics;
 /// <param name="IsLasting">Whether it shows harm, and has outlasted each change that can explain it.</param>
 internal sealed record ComponentError(RepeatedLine Line, PodState Pod, bool IsLasting)
 {
-    /// <summary>How much of each log is read. A controller waits longer and longer between its attempts.</summary>
-    public static readonly TimeSpan Window = TimeSpan.FromMinutes(10);
-
-    /// <summary>How long the retries after an election, or after the start of a Pod, can take.</summary>
-    public static readonly TimeSpan MaxRetryTime = TimeSpan.FromMinutes(1);
-
-    // One or two bursts of retries do not fill this many intervals.
-    private const int MinIntervals = 4;
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-
     /// <param name="release">All components, whose Jobs show that Helm is still changing them.</param>
     public static ComponentError? Find(
         ObservedComponent component,
@@ -32,29 +22,16 @@ internal sealed record ComponentError(RepeatedLine Line, PodState Pod, bool IsLa
         bool isSettled = !hasRunningJob && !Causes.HasSymptoms(set);
         DateTimeOffset recoveryTime = ServingCheck.FindRecoveryTime(set);
 
-        RepeatedLine? lastingLine = RepeatedLine
-            .FindAll([.. logs.Select(RemoveExcusedLines)], now, origin)
-            .FirstOrDefault(line => isSettled && line.Meaning.IsHarmful && HasLasted(line));
-        RepeatedLine? line = lastingLine ?? RepeatedLine.FindAll(logs, now, origin).ElementAtOrDefault(0);
+        RepeatedLine? lastingLine = isSettled
+            ? RepeatedLine.FindLasting(logs, GetStart, now, origin).FirstOrDefault()
+            : null;
+        RepeatedLine? line = lastingLine
+            ?? RepeatedLine.FindAll(logs, now, origin, RepeatedLine.LongWindow).ElementAtOrDefault(0);
         return line is null ? null : new ComponentError(line, GetPod(line.Pods[0]), lastingLine is not null);
 
         PodState GetPod(string name) => component.Pods.First(pod => pod.Name == name);
 
         DateTimeOffset GetStart(LogTail log) => new[] { recoveryTime, GetPod(log.Pod).Since }.Max();
-
-        LogTail RemoveExcusedLines(LogTail log)
-        {
-            DateTimeOffset start = GetStart(log);
-            return log with { Lines = [.. log.Lines.Where(line => line.Time >= start)] };
-        }
-
-        // A flooded log does not reach back to the first of its errors.
-        bool HasLasted(RepeatedLine line)
-        {
-            int intervals = line.Lines.DistinctBy(static item => item.Time.UtcTicks / Interval.Ticks).Count();
-            return (intervals >= MinIntervals && line.Last.Time - line.Lines[0].Time >= MaxRetryTime)
-                || logs.Any(log => log.IsFlooded && line.Pods.Contains(log.Pod) && now - GetStart(log) >= MaxRetryTime);
-        }
     }
 
     /// <summary>Returns the verdict with the line, how often it was logged, and since when.</summary>

@@ -9,6 +9,12 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
     /// <summary>How much of a server's log counts. Consul repeats some attempts only every four minutes.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
 
+    /// <summary>How much of a component's log counts. A controller waits longer after each attempt.</summary>
+    public static readonly TimeSpan LongWindow = TimeSpan.FromMinutes(10);
+
+    /// <summary>How long the retries after an election, or after the start of a Pod, can take.</summary>
+    public static readonly TimeSpan MaxRetryTime = TimeSpan.FromMinutes(1);
+
     /// <summary>The most lines that are read from each log.</summary>
     public const int MaxLines = 1000;
 
@@ -18,6 +24,10 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
     private const int MinSeriesLines = 3;
     private const int MinLinesInFloodedLog = 20;
     private static readonly TimeSpan MinSeriesDuration = TimeSpan.FromSeconds(20);
+
+    // One or two bursts of retries do not fill this many intervals.
+    private const int MinIntervals = 4;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ToleratedPause = TimeSpan.FromSeconds(10);
 
@@ -76,13 +86,13 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
     public static IReadOnlyList<RepeatedLine> FindAll(
         IEnumerable<LogTail> logs,
         DateTimeOffset now,
-        LogOrigin origin = LogOrigin.Server
+        LogOrigin origin = LogOrigin.Server,
+        TimeSpan? window = null
     )
     {
-        TimeSpan window = origin == LogOrigin.Server ? RecentWindow : ComponentError.Window;
         RepeatedLine[] lines =
         [
-            .. logs.SelectMany(log => FindOngoingSeries(log, window, now))
+            .. logs.SelectMany(log => FindOngoingSeries(log, window ?? RecentWindow, now))
                 .GroupBy(static series => series.Signature)
                 .Select(series => Merge(series, origin))
                 .Where(static line => !line.Meaning.IsRoutine),
@@ -96,6 +106,27 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
         ];
 
         static int RankHarmfulFirst(RepeatedLine line) => line.Meaning.IsHarmful ? 0 : 1;
+    }
+
+    /// <summary>Returns the harmful lines that have gone on for longer than retries do, however slowly.</summary>
+    /// <param name="getStart">Returns the time of the last change that can explain the errors of a log.</param>
+    public static IEnumerable<RepeatedLine> FindLasting(
+        IReadOnlyList<LogTail> logs,
+        Func<LogTail, DateTimeOffset> getStart,
+        DateTimeOffset now,
+        LogOrigin origin
+    )
+    {
+        IEnumerable<LogTail> laterLogs = logs.Select(log => log.Filter(line => line.Time >= getStart(log)));
+        return FindAll(laterLogs, now, origin, LongWindow).Where(line => line.Meaning.IsHarmful && HasLasted(line));
+
+        // A flooded log does not reach back to the first of its errors.
+        bool HasLasted(RepeatedLine line)
+        {
+            int intervals = line.Lines.DistinctBy(static item => item.Time.UtcTicks / Interval.Ticks).Count();
+            return (intervals >= MinIntervals && line.Last.Time - line.Lines[0].Time >= MaxRetryTime)
+                || logs.Any(log => log.IsFlooded && line.Pods.Contains(log.Pod) && now - getStart(log) >= MaxRetryTime);
+        }
     }
 
     /// <summary>Returns the Pods, how often and since when they have logged the line, and the line.</summary>
@@ -133,7 +164,7 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
         GetCurrentWarnings(log)
             .Where(line => now - line.Time < window)
             .GroupBy(GetSignature)
-            .Select(group => new LineSeries(log.Pod, group.Key, [.. group]))
+            .Select(group => new LineSeries(log.Pod, group.Key, RemoveEarlierEpisode([.. group])))
             .Where(series => IsOngoing(series.Lines, log.IsFlooded, now));
 
     private static RepeatedLine Merge(IEnumerable<LineSeries> seriesOfPods, LogOrigin origin)
@@ -156,6 +187,22 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
 
     private static string GetError(LogLine line) => ErrorPattern().Match(line.Text).Groups["text"].Value;
 
+    // One pause that is much longer than all others separates two events with the same error.
+    private static LogLine[] RemoveEarlierEpisode(LogLine[] lines)
+    {
+        TimeSpan[] gaps = GetGaps(lines);
+        if (gaps.Order().ToArray() is not [.., var secondLongest, var longest])
+        {
+            return lines;
+        }
+
+        bool hasTwoEpisodes = longest >= LogTail.RecentWindow && longest > 3 * secondLongest;
+        return hasTwoEpisodes ? lines[(Array.IndexOf(gaps, longest) + 1)..] : lines;
+    }
+
+    private static TimeSpan[] GetGaps(LogLine[] lines) =>
+        [.. lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time)];
+
     // A flood fills the part of the log that is read in less time than a series needs.
     private static bool IsOngoing(LogLine[] lines, bool isLogFlooded, DateTimeOffset now)
     {
@@ -166,15 +213,12 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
             return false;
         }
 
-        TimeSpan[] gaps = [.. lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time)];
-        TimeSpan longestGap = gaps.Max();
-        bool isRegular = longestGap < LogTail.RecentWindow || longestGap < 0.75 * duration;
-
         // A program that backs off doubles its pause.
+        TimeSpan[] gaps = GetGaps(lines);
         bool isBackingOff = gaps[^1] > 1.25 * gaps[..^1].Max();
-        TimeSpan expectedPause = (isBackingOff ? 2.5 : 1.5) * longestGap;
+        TimeSpan expectedPause = (isBackingOff ? 2.5 : 1.5) * gaps.Max();
         TimeSpan timeSinceLastLine = now - lines[^1].Time;
-        return timeSinceLastLine < ToleratedPause || (isRegular && timeSinceLastLine < expectedPause);
+        return timeSinceLastLine < ToleratedPause || timeSinceLastLine < expectedPause;
     }
 
     [GeneratedRegex(

@@ -184,6 +184,11 @@ internal static class ServingCheck
     {
         DateTimeOffset recoveryTime = FindRecoveryTime(set);
         RepeatedLine? error = lines.FirstOrDefault(line => line.Meaning.IsHarmful && line.Last.Time >= recoveryTime);
+
+        // A server repeats some of its own work only once a minute.
+        error ??= RepeatedLine
+            .FindLasting(serving.Logs.Items, _ => recoveryTime, set.ObservedAt, LogOrigin.Server)
+            .FirstOrDefault(static line => line is { Sender: null, Meaning.Text: null });
         if (error is null || Causes.HasSymptoms(set))
         {
             return null;
