@@ -97,6 +97,8 @@ public sealed class ComponentErrorTests : FakeShellTest
     [InlineData("Skipped", 45, 35, 25, 15, 5)]
     [InlineData("Passed", 300, 299, 298, 3, 2, 1)]
     [InlineData("Passed", 590, 300, 270, 240, 210, 180)]
+    [InlineData("Warning", 120, 118, 113, 103, 78, 51)]
+    [InlineData("Warning", 85, 83, 78, 69, 55, 5)]
     [InlineData("Warning", 590, 110, 80, 50, 20)]
     [InlineData("Warning", 280, 275, 270, 260, 240, 200, 120)]
     public void Error_counts_only_if_it_has_lasted_and_goes_on(string result, params int[] secondsAgo)
@@ -115,8 +117,10 @@ public sealed class ComponentErrorTests : FakeShellTest
         Assert.Matches("^Components: Warning: .*keeps failing", Check());
     }
 
-    [Fact]
-    public void Error_is_no_warning_until_it_has_outlasted_the_return_of_a_server()
+    [Theory]
+    [InlineData(40, "Skipped: .*check again.* 7 times")]
+    [InlineData(130, "Warning: .* 7 times")]
+    public void Error_is_no_warning_until_it_has_outlasted_the_return_of_a_server(int secondsAgo, string expected)
     {
         AddPod(Sync, Forbidden, Steady);
         Set.Cluster.Change("default", "pods", "consul-1", pod =>
@@ -124,10 +128,10 @@ public sealed class ComponentErrorTests : FakeShellTest
             JsonNode ready = pod["status"]!["conditions"]!
                 .AsArray()
                 .Single(static item => $"{item!["type"]}" == "Ready")!;
-            ready["lastTransitionTime"] = clock.GetUtcNow().AddSeconds(-40);
+            ready["lastTransitionTime"] = clock.GetUtcNow().AddSeconds(-secondsAgo);
         });
 
-        Assert.Matches("^Components: Skipped: .*check again.*Failed to watch", Check());
+        Assert.Matches($"^Components: {expected}", Check());
     }
 
     [Fact]

@@ -25,8 +25,12 @@ internal sealed record ComponentError(RepeatedLine Line, PodState Pod, bool IsLa
         RepeatedLine? lastingLine = isSettled
             ? RepeatedLine.FindLasting(logs, GetStart, now, origin).FirstOrDefault()
             : null;
-        RepeatedLine? line = lastingLine
-            ?? RepeatedLine.FindAll(logs, now, origin, RepeatedLine.LongWindow).ElementAtOrDefault(0);
+
+        // The quotation also counts the lines from before the last change.
+        IReadOnlyList<RepeatedLine> lines = RepeatedLine.FindAll(logs, now, origin, RepeatedLine.LongWindow);
+        RepeatedLine? line = lastingLine is null
+            ? lines.ElementAtOrDefault(0)
+            : lines.FirstOrDefault(item => item.Last == lastingLine.Last, lastingLine);
         return line is null ? null : new ComponentError(line, GetPod(line.Pods[0]), lastingLine is not null);
 
         PodState GetPod(string name) => component.Pods.First(pod => pod.Name == name);

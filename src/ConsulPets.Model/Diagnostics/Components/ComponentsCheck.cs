@@ -89,7 +89,7 @@ internal static class ComponentsCheck
         {
             string detail =
                 $"The {newError.Pod.Owner} is ready, but logs an error. "
-                + "A start, an upgrade, or an election can explain that, so check again in two minutes.";
+                + "A start, an upgrade, or an election can explain that, so check again in a few minutes.";
             return newError.AddTo(CheckVerdict.Skipped(detail), now);
         }
 

@@ -31,6 +31,9 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
 
     private static readonly TimeSpan ToleratedPause = TimeSpan.FromSeconds(10);
 
+    // The client of Kubernetes retries at random times, which are up to a minute apart.
+    private static readonly TimeSpan ToleratedControllerPause = TimeSpan.FromSeconds(65);
+
     // After one of these lines, the earlier errors are about a state that has ended.
     private static readonly string[] RecoveryMessages =
     [
@@ -90,9 +93,10 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
         TimeSpan? window = null
     )
     {
+        TimeSpan toleratedPause = origin == LogOrigin.Controller ? ToleratedControllerPause : ToleratedPause;
         RepeatedLine[] lines =
         [
-            .. logs.SelectMany(log => FindOngoingSeries(log, window ?? RecentWindow, now))
+            .. logs.SelectMany(log => FindOngoingSeries(log, window ?? RecentWindow, toleratedPause, now))
                 .GroupBy(static series => series.Signature)
                 .Select(series => Merge(series, origin))
                 .Where(static line => !line.Meaning.IsRoutine),
@@ -160,12 +164,17 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
             : LogTail.Quote(Text);
     }
 
-    private static IEnumerable<LineSeries> FindOngoingSeries(LogTail log, TimeSpan window, DateTimeOffset now) =>
+    private static IEnumerable<LineSeries> FindOngoingSeries(
+        LogTail log,
+        TimeSpan window,
+        TimeSpan toleratedPause,
+        DateTimeOffset now
+    ) =>
         GetCurrentWarnings(log)
             .Where(line => now - line.Time < window)
             .GroupBy(GetSignature)
-            .Select(group => new LineSeries(log.Pod, group.Key, RemoveEarlierEpisode([.. group])))
-            .Where(series => IsOngoing(series.Lines, log.IsFlooded, now));
+            .Select(group => new LineSeries(log.Pod, group.Key, RemoveEarlierEpisode([.. group], toleratedPause)))
+            .Where(series => IsOngoing(series.Lines, log.IsFlooded, toleratedPause, now));
 
     private static RepeatedLine Merge(IEnumerable<LineSeries> seriesOfPods, LogOrigin origin)
     {
@@ -188,7 +197,7 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
     private static string GetError(LogLine line) => ErrorPattern().Match(line.Text).Groups["text"].Value;
 
     // One pause that is much longer than all others separates two events with the same error.
-    private static LogLine[] RemoveEarlierEpisode(LogLine[] lines)
+    private static LogLine[] RemoveEarlierEpisode(LogLine[] lines, TimeSpan toleratedPause)
     {
         TimeSpan[] gaps = GetGaps(lines);
         if (gaps.Order().ToArray() is not [.., var secondLongest, var longest])
@@ -196,7 +205,8 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
             return lines;
         }
 
-        bool hasTwoEpisodes = longest >= LogTail.RecentWindow && longest > 3 * secondLongest;
+        bool hasTwoEpisodes =
+            longest >= LogTail.RecentWindow && longest > toleratedPause && longest > 3 * secondLongest;
         return hasTwoEpisodes ? lines[(Array.IndexOf(gaps, longest) + 1)..] : lines;
     }
 
@@ -204,7 +214,7 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
         [.. lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time)];
 
     // A flood fills the part of the log that is read in less time than a series needs.
-    private static bool IsOngoing(LogLine[] lines, bool isLogFlooded, DateTimeOffset now)
+    private static bool IsOngoing(LogLine[] lines, bool isLogFlooded, TimeSpan toleratedPause, DateTimeOffset now)
     {
         TimeSpan duration = lines[^1].Time - lines[0].Time;
         bool isFlood = lines.Length >= (isLogFlooded ? MinLinesInFloodedLog : MaxLines / 4);
@@ -218,7 +228,7 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
         bool isBackingOff = gaps[^1] > 1.25 * gaps[..^1].Max();
         TimeSpan expectedPause = (isBackingOff ? 2.5 : 1.5) * gaps.Max();
         TimeSpan timeSinceLastLine = now - lines[^1].Time;
-        return timeSinceLastLine < ToleratedPause || timeSinceLastLine < expectedPause;
+        return timeSinceLastLine < toleratedPause || timeSinceLastLine < expectedPause;
     }
 
     [GeneratedRegex(
