@@ -35,6 +35,9 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
         TemporarySelector? selector = services.TryGet(out IReadOnlyList<ListedService>? listedServices, out _)
             ? TemporarySelector.FindMostUrgent(listedServices.Select(static service => service.Temporary))
             : null;
+        ServerResults<LogTail> localLogs = (await logs).SelectMany<LogTail>(log =>
+            [WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)]
+        );
         var serving = new ObservedServing
         {
             Reads = answers,
@@ -46,9 +49,15 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             LimitedClients = [.. usages.Items.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)],
             ServersWithoutUsage = [.. usages.UnreadPods, .. throttling.UnreadPods],
             Throttling = throttling.Items,
-            Logs = (await logs).SelectMany<LogTail>(log =>
-                [WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)]
+            Logs = localLogs.SelectMany<LogTail>(log =>
+                [log.Filter(line => set.ObservedAt - line.Time < RepeatedLine.Window)]
             ),
+            SnapshotLogs =
+            [
+                .. localLogs.Items.Select(static log =>
+                    log.Filter(static line => FailedSnapshotRule.IsRelevant(line.Text))
+                ),
+            ],
         };
         return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
@@ -106,9 +115,9 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             cluster.Api,
             workload.Namespace,
             pod,
-            RepeatedLine.Window,
+            FailedSnapshotRule.Window,
             RepeatedLine.MaxLines,
-            RepeatedLine.IsWorthParsing,
+            static line => RepeatedLine.IsWorthParsing(line) || FailedSnapshotRule.IsRelevant(line),
             cancellationToken
         );
 
