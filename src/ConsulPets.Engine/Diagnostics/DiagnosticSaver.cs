@@ -65,37 +65,29 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
         AddChecks(summary);
         AddComponents(summary);
 
-        JsonElement workload = target.Json;
-        JsonElement[] pods = [];
-        await AddObjectsAsync(KubernetesResource.FromKind(set.Kind), () =>
-            workload.ValueKind == JsonValueKind.Object
-                ? Task.FromResult<JsonElement[]>([workload])
-                : throw new IOException("For the reason, see summary.md.")
+        IReadOnlyList<InstalledPod> pods = summary.Installation.Workloads[0].Pods;
+        await AddObjectsAsync(KubernetesResource.FromKind(set.Kind), async () =>
+            [await store.GetWorkloadAsync(set, cancellationToken)]
         );
-        await AddObjectsAsync(KubernetesResource.Pods, async () =>
+        foreach (InstalledPod pod in pods)
         {
-            pods = [.. await LogSource.ListPodsAsync(api, set, cancellationToken)];
-            return pods;
-        });
-        if (pods.Length < set.Replicas)
+            archive.Add($"kubernetes/pods/{pod.State.Name}.yaml", pod.Json, pod.ConsulContainerNames);
+        }
+
+        if (pods.Count < set.Replicas)
         {
             archive.AddMissing(
                 "servers",
-                FormattableString.Invariant($"Only {pods.Length} of {set.Replicas} Pods were found.")
+                FormattableString.Invariant($"Only {pods.Count} of {set.Replicas} Pods were found.")
             );
         }
 
         // During an update, Pods refer to other objects than the template.
-        var template = new TemplateReferences(workload);
-        TemplateReferences[] references =
-        [
-            template,
-            .. pods.Select(static pod => new TemplateReferences(
-                JsonSerializer.SerializeToElement(new { spec = new { template = pod } })
-            )),
-        ];
-        LogSource[] sources = [.. pods.SelectMany(LogSource.FromPod)];
-        IEnumerable<string> configMaps = references.SelectMany(static item => item.ConfigMaps);
+        var template = new TemplateReferences(target.Json);
+        IEnumerable<string> configMaps = template.ConfigMaps.Union(
+            pods.SelectMany(static pod => pod.References.ConfigMaps)
+        );
+        LogSource[] sources = [.. pods.SelectMany(static pod => LogSource.FromPod(pod.Json))];
         IEnumerable<LogSource> startedContainers = sources.Where(static source => source.HasLog);
         IEnumerable<LogSource> restartedContainers = sources.Where(static source =>
             source.IsRunning && source.HasEndedRun
@@ -108,7 +100,7 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
             ),
             AddMatchingObjectsAsync(KubernetesResource.Services, template.IsServedBy),
             TryAddAsync("kubernetes/poddisruptionbudgets", () => AddBudgetsAsync(template)),
-            .. configMaps.Distinct().Select(AddConfigMapAsync),
+            .. configMaps.Select(AddConfigMapAsync),
             .. startedContainers.Select(source => AddLogAsync(source, isPrevious: false)),
             .. restartedContainers.Select(source => AddLogAsync(source, isPrevious: true)),
             .. consulContainers.Select(source =>
@@ -218,7 +210,7 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
     private Task AddConfigMapAsync(string name) =>
         AddObjectsAsync(KubernetesResource.ConfigMaps, async () =>
             [
-                await api.FindAsync(KubernetesResource.ConfigMaps, set.Namespace, name, cancellationToken)
+                await store.FindObjectAsync(KubernetesResource.ConfigMaps, set.Namespace, name, cancellationToken)
                     ?? throw new IOException($"'{name}' does not exist."),
             ]
         );
@@ -240,17 +232,9 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
         await TryAddAsync(file, async () =>
         {
             (string, string?)[] options = isPrevious ? [("previous", "true")] : [];
-            await foreach (
-                (DateTimeOffset time, string text) in LogStreams.ReadAsync(
-                    api,
-                    set.Namespace,
-                    source,
-                    options,
-                    cancellationToken
-                )
-            )
+            await foreach (var line in LogStreams.ReadAsync(api, set.Namespace, source, options, cancellationToken))
             {
-                lines.Add(FormatLine((time, text)));
+                lines.Add(FormatLine(line));
             }
         });
         archive.Add(file, lines);
@@ -294,7 +278,11 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
 
     private Task AddMatchingObjectsAsync(KubernetesResource resource, Func<JsonElement, bool> belongsToSet) =>
         AddObjectsAsync(resource, async () =>
-            [.. (await api.ListAsync(resource, set.Namespace, null, null, cancellationToken)).Where(belongsToSet)]
+            [
+                .. (await store.ListObjectsAsync(resource, set.Namespace, null, null, cancellationToken)).Where(
+                    belongsToSet
+                ),
+            ]
         );
 
     private Task AddObjectsAsync(KubernetesResource resource, Func<Task<JsonElement[]>> read) =>
@@ -306,13 +294,10 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
             }
         });
 
-    private HashSet<string> FindConsulContainers(JsonElement item)
-    {
-        JsonElement pod = item.Find("spec", "template") ?? item;
-        return pod.Items("spec", "containers").Any()
-            ? InstalledPod.FromServer(pod, store.Now).ConsulContainerNames
+    private HashSet<string> FindConsulContainers(JsonElement item) =>
+        item.PodSpec().Items("containers").Any()
+            ? InstalledPod.FromServer(item.Template(), store.Now).ConsulContainerNames
             : [];
-    }
 
     private async Task TryAddAsync(string part, Func<Task> read)
     {

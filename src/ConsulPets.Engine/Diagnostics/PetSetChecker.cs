@@ -49,21 +49,29 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
+        PetSetObservation observation = await ObserveServersAsync(set, cancellationToken);
+        return await CollectAsync(new EvidenceStore(cluster, defaultTimeout: null, cancellationToken), observation);
+    }
+
+    public async Task<PetSetObservation> ObserveServersAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    {
+        var options = new ConsulReadOptions(Leader: true, EveryServer: true, ToleratesRefusal: true);
         PetSetObservation observation = await cluster.Observer.RepeatAsync(
-            () =>
-                cluster.Observer.ObserveAsync(
-                    set,
-                    new ConsulReadOptions(Leader: true, EveryServer: true, ToleratesRefusal: true),
-                    cancellationToken
-                ),
+            () => cluster.Observer.ObserveAsync(set, options, cancellationToken),
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
-        observation = await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
-        EvidenceStore store = SetReaders.CreateStore(cluster, observation, timeout: null, cancellationToken, Deep);
+        return await new NeighborFinder(cluster).AddNeighborsAsync(observation, cancellationToken);
+    }
 
+    /// <summary>Returns the observation with its cause, and the evidence for its checks.</summary>
+    public async Task<(PetSetObservation, CollectedEvidence)> CollectAsync(
+        EvidenceStore store,
+        PetSetObservation observation
+    )
+    {
         // The search for a cause can end ReadAhead, so the small reads come first.
-        await store.CollectAsync();
+        await SetReaders.AddTo(store, observation, Deep).CollectAsync();
         (observation, Evidence causeFacts) = await new CauseReader(store, observation).DiagnoseAsync();
         var trials = new TrialReaders(store, observation);
         if (Deep)

@@ -80,11 +80,9 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         round++;
         if (shouldReadBackups)
         {
-            EvidenceStore store = SetReaders.CreateStore(
-                cluster,
-                observation,
-                EvidenceStore.ShortTimeout,
-                cancellationToken
+            EvidenceStore store = SetReaders.AddTo(
+                new(cluster, EvidenceStore.ShortTimeout, cancellationToken),
+                observation
             );
             backups = await cluster.ReadOptionalAsync(
                 timeoutToken =>

@@ -79,10 +79,8 @@ internal sealed record InstalledRelease(ReleaseHistory History, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
-        DiagnosticTarget? withoutServers = await new ReleaseFinder(cluster, namespaceName).FindAsync(
-            null,
-            cancellationToken
-        );
+        var store = new EvidenceStore(cluster, defaultTimeout: null, cancellationToken);
+        DiagnosticTarget? withoutServers = await new ReleaseFinder(store, namespaceName).FindAsync(null);
         string[] names =
         [
             .. sets.Select(static set => set.Release ?? (set.GitOpsController is null ? null : set.ChartRelease))

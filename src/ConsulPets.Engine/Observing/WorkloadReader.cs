@@ -68,7 +68,7 @@ internal static class WorkloadReader
             ClaimTemplates = [.. workload.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())],
             DeletesClaimsWhenScaled =
                 workload.TextOrNull("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete",
-            Selector = FormatSelector(workload),
+            Selector = $"{PlacementReader.ParseSelector(workload.Find("spec", "selector") ?? default)}",
             TemplateLabels = workload.Template().Labels(),
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
@@ -390,26 +390,4 @@ internal static class WorkloadReader
             .Any(static entry =>
                 entry.Text("manager") == KubernetesApi.FieldManager && entry.Text("operation") == "Apply"
             );
-
-    private static string FormatSelector(JsonElement workload)
-    {
-        IEnumerable<string> labels = workload
-            .Map("spec", "selector", "matchLabels")
-            .Select(static label => $"{label.Key}={label.Value}");
-        IEnumerable<string> expressions = workload
-            .Items("spec", "selector", "matchExpressions")
-            .Select(static expression =>
-            {
-                string key = expression.Text("key");
-                string values = string.Join(',', expression.Texts("values"));
-                return expression.Text("operator") switch
-                {
-                    "In" => $"{key} in ({values})",
-                    "NotIn" => $"{key} notin ({values})",
-                    "Exists" => key,
-                    _ => $"!{key}",
-                };
-            });
-        return string.Join(',', labels.Concat(expressions));
-    }
 }

@@ -12,13 +12,8 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="onClientCertificateRequest">Called if the server asks for a certificate of the client.</param>
     /// <exception cref="ConsulPetsException">TlsNotEnabled, PodUnreachable, KubernetesForbidden.</exception>
-    public async Task<X509Certificate2> ReadAsync(
-        ObservedPod pod,
-        CancellationToken cancellationToken,
-        Action? onClientCertificateRequest = null
-    )
+    public async Task<X509Certificate2> ReadAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         if (pod.TlsPort is not { } port)
         {
@@ -30,7 +25,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             );
         }
 
-        return await HandshakeAsync(pod, port, onClientCertificateRequest, cancellationToken);
+        return (await HandshakeAsync(pod, port, cancellationToken)).Certificate;
     }
 
     /// <summary>
@@ -84,15 +79,15 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         {
             try
             {
-                bool asksForClientCertificate = false;
-                using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken, () =>
-                    asksForClientCertificate = true
-                );
+                Handshake handshake = await reader.HandshakeAsync(pod, pod.TlsPort!.Value, cancellationToken);
+                using X509Certificate2 certificate = handshake.Certificate;
                 return new ObservedCertificate(pod.Name, certificate.NotAfter)
                 {
                     NotBefore = certificate.NotBefore,
                     Issuer = certificate.Issuer,
-                    AsksForClient = asksForClientCertificate,
+                    AsksForClient = handshake.AsksForClient,
+                    Chain = handshake.Chain,
+                    Names = [.. GetAlternativeNames(certificate)],
                 };
             }
             catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.ConnectionError)
@@ -161,13 +156,10 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         }
     }
 
-    private async Task<X509Certificate2> HandshakeAsync(
-        ObservedPod pod,
-        int port,
-        Action? onClientCertificateRequest,
-        CancellationToken cancellationToken
-    )
+    private async Task<Handshake> HandshakeAsync(ObservedPod pod, int port, CancellationToken cancellationToken)
     {
+        string[] sentChain = [];
+        bool asksForClient = false;
         using var timeoutSource = new Deadline(Timeout, cancellationToken);
         try
         {
@@ -178,7 +170,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 port
             ).ConnectAsync(timeoutSource.Token);
 #pragma warning disable CA5359 // See the class.
-            await using var tlsStream = new SslStream(stream, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
+            await using var tlsStream = new SslStream(stream, leaveInnerStreamOpen: false, AcceptAnyChain);
 #pragma warning restore CA5359
 
             // A resumed session has the certificate of the first connection, even if the server has another one now.
@@ -186,16 +178,12 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             options.LocalCertificateSelectionCallback = (_, _, _, serverCertificate, issuers) =>
             {
                 // .NET also calls this before the server has sent anything.
-                if (serverCertificate is not null || issuers.Length > 0)
-                {
-                    onClientCertificateRequest?.Invoke();
-                }
+                asksForClient |= serverCertificate is not null || issuers.Length > 0;
                 return null!;
             };
             await tlsStream.AuthenticateAsClientAsync(options, timeoutSource.Token);
-            return X509Certificate2.CreateFromPem(
-                ((X509Certificate2)tlsStream.RemoteCertificate!).ExportCertificatePem()
-            );
+            string pem = ((X509Certificate2)tlsStream.RemoteCertificate!).ExportCertificatePem();
+            return new Handshake(X509Certificate2.CreateFromPem(pem), sentChain, asksForClient);
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -210,7 +198,19 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             throw exception.InnerException as ConsulPetsException
                 ?? PodPortStream.CreateUnreachableError(pod.Name, exception.Message, exception);
         }
+
+        // The extra store has what the server has sent. The chain itself can have certificates of this machine.
+        bool AcceptAnyChain(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+        {
+            IEnumerable<X509Certificate2> sent = chain!.ChainPolicy.ExtraStore.Prepend((X509Certificate2)certificate!);
+            sentChain = [.. sent.Distinct().Select(DescribeLink)];
+            return true;
+        }
     }
+
+    private static string DescribeLink(X509Certificate2 certificate) =>
+        $"'{certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}' "
+        + $"from '{certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true)}'";
 
     /// <param name="storedSerialNumber">The serial number of the certificate in the Secret; null if unknown.</param>
     public ConsulServerCertificate ToObject(
@@ -253,4 +253,6 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             }
         }
     }
+
+    private sealed record Handshake(X509Certificate2 Certificate, string[] Chain, bool AsksForClient);
 }

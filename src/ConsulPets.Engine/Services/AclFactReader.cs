@@ -13,6 +13,8 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
 {
     private const int MaxTokens = 2;
 
+    private readonly GrantReader grants = new(reads.Agent);
+
     public async Task<IEnumerable<Fact>> ReadAsync(ServicePod pod)
     {
         var lines = new List<string>();
@@ -22,7 +24,7 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
             foreach (string accessor in FindDeniedAccessors(pod).Take(MaxTokens))
             {
                 lines.Add($"Consul has denied a request with the token {accessor}");
-                lines.AddRange(await DescribeGrantsAsync(await reads.Agent.FindTokenAsync(accessor, token), token));
+                lines.AddRange(await grants.DescribeAsync(await reads.Agent.FindTokenAsync(accessor, token), token));
             }
         });
         string subject = $"ACL rules of {pod.Id.Name}";
@@ -37,10 +39,8 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
         }
 
         var lines = new List<string>();
-        JsonElement rules = await LookUpAsync(
-            $"binding-rules?authmethod={Uri.EscapeDataString(method)}",
-            cancellationToken
-        );
+        string path = $"acl/binding-rules?authmethod={Uri.EscapeDataString(method)}";
+        JsonElement rules = await reads.Agent.LookUpAsync(path, "acl:read", cancellationToken);
         foreach (JsonElement item in rules.Items())
         {
             var rule = new BindingRule(method, item.Text("Selector"), item.Text("BindType"), item.Text("BindName"));
@@ -54,52 +54,13 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
             lines.Add($"A login with {method} gets the {rule.Type} identity {name}{condition}");
             if (rule.Type is "role" or "policy")
             {
-                JsonElement grant = await LookUpAsync(
-                    $"{rule.Type}/name/{Uri.EscapeDataString(name)}",
-                    cancellationToken
+                lines.AddRange(
+                    await grants.ReadAsync($"{rule.Type}/name/{Uri.EscapeDataString(name)}", cancellationToken)
                 );
-                lines.AddRange(await DescribeGrantsAsync(grant, cancellationToken));
             }
         }
 
         return lines.DefaultIfEmpty($"No binding rule of {method} matches the ServiceAccount {pod.ServiceAccount}.");
-    }
-
-    /// <param name="holder">A token, a role, or a policy.</param>
-    private async Task<List<string>> DescribeGrantsAsync(JsonElement holder, CancellationToken cancellationToken)
-    {
-        if (holder.ValueKind != JsonValueKind.Object)
-        {
-            return ["It does not exist, or your token cannot read it."];
-        }
-
-        List<string> lines =
-        [
-            .. holder.Items("ServiceIdentities").Select(static item => $"service identity {item.Text("ServiceName")}"),
-            .. holder.Items("NodeIdentities").Select(static item => $"node identity {item.Text("NodeName")}"),
-            .. holder.Items("TemplatedPolicies").Select(static item => $"template {item.Text("TemplateName")}"),
-        ];
-        if (holder.Find("Rules") is not null)
-        {
-            string? datacenters = holder.Texts("Datacenters").Any()
-                ? $" in {string.Join(',', holder.Texts("Datacenters"))}"
-                : null;
-            lines.Add($"policy {holder.Text("Name")}{datacenters}: {AclRuleText.Shorten(holder.Text("Rules"))}");
-        }
-
-        foreach ((string field, string kind) in ((string, string)[])[("Roles", "role"), ("Policies", "policy")])
-        {
-            foreach (JsonElement link in holder.Items(field))
-            {
-                JsonElement grant = await LookUpAsync(
-                    $"{kind}/{Uri.EscapeDataString(link.Text("ID"))}",
-                    cancellationToken
-                );
-                lines.AddRange(await DescribeGrantsAsync(grant, cancellationToken));
-            }
-        }
-
-        return lines.Count > 0 ? lines : ["It grants nothing."];
     }
 
     private IEnumerable<string> FindDeniedAccessors(ServicePod pod)
@@ -114,7 +75,4 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
             select denial;
         return denials.Select(static denial => denial.Accessor).OfType<string>().Distinct();
     }
-
-    private Task<JsonElement> LookUpAsync(string path, CancellationToken cancellationToken) =>
-        reads.Agent.LookUpAsync($"acl/{path}", "acl:read", cancellationToken);
 }

@@ -57,12 +57,12 @@ internal sealed class ApplicationSummary(EvidenceStore store, DiagnosticTarget t
                 .Select(NetworkFacts.DescribePolicy)
         );
         facts.AddRange(EventFacts.Describe(await eventsRead, [pod], store.Now));
-        facts.AddRange(LogFacts.Describe(logs, target.Servers.Namespace, store.Now));
+        facts.AddRange(LogFacts.Describe(logs, target.Servers, store.Now));
         if (target.IsPetSet)
         {
             // Both read lists that grow with the catalog, and a server gets one such request at a time.
-            await RunChecksAsync(id);
-            await ReadConsulAsync(pod, services, [.. logs, .. summary.Logs]);
+            await TryPartAsync("Test-ConsulService", token => RunChecksAsync(id, token));
+            await TryPartAsync(ConsulPart, token => ReadConsulAsync(pod, services, logs, token));
         }
         else
         {
@@ -88,45 +88,38 @@ internal sealed class ApplicationSummary(EvidenceStore store, DiagnosticTarget t
         }
     }
 
-    private Task<bool> RunChecksAsync(NamedPod pod) =>
-        store.TryPartAsync(
-            "Test-ConsulService",
-            async token =>
-            {
-                var checks = await new ServiceChecker(store.Cluster).RunAsync(target.Workload, null, pod, null, token);
-                facts.AddRange(FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks));
-            },
-            DiagnosticSummary.CheckTimeout
-        );
+    private Task<bool> TryPartAsync(string part, Func<CancellationToken, Task> read) =>
+        store.TryPartAsync(part, read, DiagnosticSummary.CheckTimeout);
 
-    private Task<bool> ReadConsulAsync(InstalledPod pod, IReadOnlyList<JsonElement> services, ComponentLog[] logs) =>
-        store.TryPartAsync(
-            ConsulPart,
-            async token =>
-            {
-                PetSetObservation set = await store.Cluster.Observer.ObserveAsync(
-                    target.Workload,
-                    new(ToleratesRefusal: true),
-                    token
-                );
-                if (set.Consul is null)
-                {
-                    throw new IOException(set.ConsulRefusal?.Message ?? "No server responds.");
-                }
+    private async Task RunChecksAsync(NamedPod pod, CancellationToken token)
+    {
+        var checks = await new ServiceChecker(store.Cluster).RunAsync(target.Workload, null, pod, null, token);
+        facts.AddRange(FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks));
+    }
 
-                using var serviceReads = new ServiceReads(store.Cluster, set, token);
-                ServicePod servicePod = new ServicePodReader(set).Read(pod.Json, services);
-                var catalog = new CatalogFactReader(store, serviceReads, servicePod);
-                facts.AddRange(await catalog.ReadAsync());
-                if ((await serviceReads.Settings).IfRead() is not { HasAcls: false })
-                {
-                    var rules = new AclFactReader(store, serviceReads, logs);
-                    foreach (ServicePod holder in catalog.GatewayPods.Prepend(servicePod))
-                    {
-                        facts.AddRange(await rules.ReadAsync(holder));
-                    }
-                }
-            },
-            DiagnosticSummary.CheckTimeout
-        );
+    private async Task ReadConsulAsync(
+        InstalledPod pod,
+        IReadOnlyList<JsonElement> services,
+        ComponentLog[] logs,
+        CancellationToken token
+    )
+    {
+        if (summary.Set is not { Consul: not null } set)
+        {
+            throw new IOException(summary.Set?.ConsulRefusal?.Message ?? "No server responds.");
+        }
+
+        using var serviceReads = new ServiceReads(store.Cluster, set, token);
+        ServicePod servicePod = new ServicePodReader(set).Read(pod.Json, services);
+        var catalog = new CatalogFactReader(store, serviceReads, servicePod);
+        facts.AddRange(await catalog.ReadAsync());
+        if ((await serviceReads.Settings).IfRead() is not { HasAcls: false })
+        {
+            var rules = new AclFactReader(store, serviceReads, [.. logs, .. summary.Logs]);
+            foreach (ServicePod holder in catalog.GatewayPods.Prepend(servicePod))
+            {
+                facts.AddRange(await rules.ReadAsync(holder));
+            }
+        }
+    }
 }

@@ -45,7 +45,7 @@ internal sealed class ServiceReaders(ServiceReads reads)
         store.AddComposite(Names, _ => new MeshNameReader(reads).ReadAsync(service, source));
         if (service.LacksRegistration)
         {
-            store.AddComposite(SetEvidence.Components, new ComponentReader(reads.Cluster, reads.Set).ReadAsync);
+            store.AddComposite(SetEvidence.Components, new ComponentReader(store, reads.Set).ReadAsync);
         }
 
         // The list of all tokens ends ReadAhead, so it must not start with the small reads.
@@ -65,11 +65,5 @@ internal sealed class ServiceReaders(ServiceReads reads)
         TrafficRequest request,
         ServiceState service,
         CancellationToken token
-    ) =>
-        await new TrafficProbe(reads.Cluster, reads.Set).RunAsync(
-            request,
-            service,
-            await store.FindAsync(Settings),
-            token
-        );
+    ) => await new TrafficProbe(store, reads.Set).RunAsync(request, service, await store.FindAsync(Settings), token);
 }

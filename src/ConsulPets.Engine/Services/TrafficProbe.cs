@@ -9,11 +9,12 @@ using ConsulPets.Stale;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Tries names and connections in the Pod of an application, or in a <see cref="TrafficPod"/>.</summary>
-internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation set)
+internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
 {
     // A resolver waits up to a minute for three DNS servers that do not respond.
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(90);
 
+    private readonly ClusterConnection cluster = store.Cluster;
     private readonly ObservedWorkload workload = set.Workload;
 
     public async Task<TrafficResults> RunAsync(
@@ -152,7 +153,7 @@ internal sealed class TrafficProbe(ClusterConnection cluster, PetSetObservation 
         }
 
         IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
-            token => ServiceLister.ReadAsync(cluster, workload, token),
+            token => ServiceLister.ReadAsync(store, workload, token),
             cancellationToken
         );
         ClientEndpoint? endpoint = ClientEndpoints

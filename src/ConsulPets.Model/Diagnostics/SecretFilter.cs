@@ -225,13 +225,16 @@ internal sealed partial class SecretFilter
     )]
     private static partial Regex KnownNamePattern();
 
-    // Any part of these can be a secret: HTTP headers in JSON or HCL, the rest of a URL (except paths of Consul's API),
-    // and a connection string.
+    // Any part of these can be a secret: HTTP headers in JSON or HCL, the rest of a URL, and a connection string. The
+    // part of a URL that names an endpoint of Consul or a resource of Kubernetes stays.
     [GeneratedRegex(
         """(?<keep>\b(?:add_headers|header)\\*"?[\s=:]{0,20})"""
             + """(?:\[(?>"[^"]*"|[^\]])*\]?|\{(?>"[^"]*"|[^}])*\}?)"""
             + """|(?<keep>https?://(?>[^\s/?"'\\]+)"""
-            + """(?>/v1/(?:acl|agent|catalog|health|operator|snapshot|status)\b[\w/.-]*|)[/?])[^\s"'\\]+"""
+            + """(?>/v1/(?:acl|agent|catalog|health|operator|snapshot|status)\b[\w/.-]*|"""
+            + @"(?:/v1/(?:kv|txn|session|config|connect|peering|query)"
+            + @"|/api/v1/namespaces/[a-z0-9-]+/[a-z]+|/apis/[a-z.]+\.k8s\.io/v\d/[a-z]+)"
+            + """(?![^\s/?"'\\:])|)[/?])[^\s"'\\]+"""
             + @"|(?<![^\s;])(?<keep>(?>[^\s;=/]*)=)(?>[^\s;]*); ?(?>[A-Za-z][A-Za-z ]*)=[^\n]*"
             + @"|(?<keep>;(?>[A-Za-z]+)=)[^\n]+"
     )]

@@ -39,6 +39,13 @@ internal sealed record LabelSelector(
         return Labels.All(label => labels.GetValueOrDefault(label.Key) == label.Value)
             && Requirements.All(requirement => requirement.Matches(labels));
     }
+
+    /// <summary>Returns the selector in the syntax of a request.</summary>
+    public override string ToString()
+    {
+        IEnumerable<string> labels = Labels.Select(static label => $"{label.Key}={label.Value}");
+        return string.Join(',', labels.Concat(Requirements.Select(static requirement => $"{requirement}")));
+    }
 }
 
 /// <param name="Operator">In, NotIn, Exists, DoesNotExist, and for nodes Gt and Lt.</param>
@@ -61,6 +68,14 @@ internal sealed record LabelRequirement(string Key, string Operator, IReadOnlyLi
             _ => false,
         };
     }
+
+    public override string ToString() =>
+        Operator switch
+        {
+            "Exists" => Key,
+            "DoesNotExist" => $"!{Key}",
+            _ => $"{Key} {Operator.ToLowerInvariant()} ({string.Join(',', Values)})",
+        };
 
     private int? CompareWithBound(string? value)
     {

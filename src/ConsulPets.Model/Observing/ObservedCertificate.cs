@@ -17,6 +17,11 @@ internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter
     /// <summary>The name of the CA that has issued it.</summary>
     public string? Issuer { get; init; }
 
+    /// <summary>The subject and the issuer of each certificate that the server sends, with its own one first.</summary>
+    public IReadOnlyList<string> Chain { get; init; } = [];
+
+    public IReadOnlyList<string> Names { get; init; } = [];
+
     /// <summary>Whether the server has asked for a certificate of the client (<c>verify_incoming</c>).</summary>
     public bool AsksForClient { get; init; }
 

@@ -178,7 +178,9 @@ public abstract partial class ClusterCmdlet : AsyncCmdlet
             FindUnmanagedCause = (workload, cancellationToken) =>
                 new CauseReader(cluster, workload.Set, cancellationToken).FindUnmanagedCauseAsync(workload),
             FindReleaseError = (namespaceName, name, cancellationToken) =>
-                new ReleaseFinder(cluster, namespaceName).FindErrorAsync(name, cancellationToken),
+                new ReleaseFinder(new EvidenceStore(cluster, null, cancellationToken), namespaceName).FindErrorAsync(
+                    name
+                ),
             FindRisks = (set, operation, cancellationToken) =>
                 new CapacityReader(cluster, set).ReadWarningsAsync(operation, cancellationToken),
             OnUsed = set =>

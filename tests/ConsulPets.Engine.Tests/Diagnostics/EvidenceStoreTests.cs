@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 
@@ -56,28 +57,50 @@ public class EvidenceStoreTests : FakeClusterTest
     [Fact]
     public async Task Large_reads_run_one_at_a_time_and_test_writes_come_last()
     {
-        List<string> steps = [];
+        var startedReads = Channel.CreateUnbounded<(string Name, TaskCompletionSource<string> End)>();
         Add("write", ReadCost.Test);
         Add("first large", ReadCost.Large);
         Add("second large", ReadCost.Large);
         Add("pod", ReadCost.Pods);
         Add("small", ReadCost.Small);
 
-        await Store.CollectAsync();
+        // Without a synchronization context, the store runs inside each of these calls until it waits again.
+        Task collection = await Task.Factory.StartNew(Store.CollectAsync, Token, default, TaskScheduler.Default);
 
-        string[] order = ["small", "pod", "first large", "second large", "write"];
-        Assert.Equal(order.SelectMany(static name => (string[])[$"start {name}", $"end {name}"]), steps);
+        foreach (string expected in (string[])["small", "pod", "first large", "second large", "write"])
+        {
+            (string name, TaskCompletionSource<string> end) = await startedReads.Reader.ReadAsync(Token);
+            Assert.Equal(expected, name);
+            Assert.Equal(0, startedReads.Reader.Count);
+            await Task.Run(() => end.SetResult(name), Token);
+        }
+
+        await collection;
 
         void Add(string name, ReadCost cost) =>
-            Store.AddComposite(new EvidenceKey<string>(name), token => ReadAsync(name, token), cost);
+            Store.AddComposite(new EvidenceKey<string>(name), _ => HoldAsync(name), cost);
 
-        async Task<string> ReadAsync(string name, CancellationToken token)
+        Task<string> HoldAsync(string name)
         {
-            steps.Add($"start {name}");
-            await Task.Delay(10, token);
-            steps.Add($"end {name}");
-            return name;
+            var end = new TaskCompletionSource<string>();
+            startedReads.Writer.TryWrite((name, end));
+            return end.Task;
         }
+    }
+
+    [Fact]
+    public async Task Reader_that_stops_waiting_leaves_a_shared_list_to_the_others()
+    {
+        var response = new TaskCompletionSource();
+        Lab.Server.Delay("GET", ".*/pods", response.Task);
+        Task impatient = Store.ListObjectsAsync(KubernetesResource.Pods, "default", null, null, new(canceled: true));
+        var patient = Store.ListAsync(KubernetesResource.Pods, "default");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => impatient);
+        response.SetResult();
+
+        Assert.Equal(3, (await patient).IfRead()?.Count);
+        Assert.Single(Lab.Server.Requests);
     }
 
     private static Task<string> FailAsync() =>

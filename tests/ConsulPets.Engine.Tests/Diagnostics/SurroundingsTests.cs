@@ -273,7 +273,7 @@ public class SurroundingsTests : FakeClusterTest
     }
 
     private EvidenceStore CreateStore(PetSetObservation observation) =>
-        SetReaders.CreateStore(Lab.Cluster, observation, timeout: null, Token);
+        SetReaders.AddTo(new(Lab.Cluster, defaultTimeout: null, Token), observation);
 
     private async Task<CollectedEvidence> ReadAsync() => await CreateStore(await Lab.ObserveAsync()).CollectAsync();
 

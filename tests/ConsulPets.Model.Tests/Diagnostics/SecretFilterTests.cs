@@ -33,6 +33,11 @@ public sealed class SecretFilterTests
     [InlineData("jdbc:sqlserver://db:1433;pwd=sesame")]
     [InlineData("Post \"https://hooks.example/services/T0/B0/sesame\": timeout")]
     [InlineData("https://chat.example/v1/spaces/a/messages?sig=sesame")]
+    [InlineData("https://hooks.example/api/v1/sesame")]
+    [InlineData("https://hooks.example/api/v1/services-sesame")]
+    [InlineData("https://10.96.0.1/apis/authentication.k8s.io/v1/tokenreviews?a=sesame")]
+    [InlineData("https://10.96.0.1/api/v1/namespaces/a/services/b/proxy/sesame")]
+    [InlineData("http://consul:8500/v1/kv/sesame")]
     [InlineData(
         """{"ui_config":{"metrics_proxy":{"add_headers":[{"name":"X-A","value":"a]"},{"name":"X-B","value":"sesame"}]}}}"""
     )]
@@ -50,6 +55,10 @@ public sealed class SecretFilterTests
     [InlineData("""{"auto_encrypt": {"allow_tls": true}}""")]
     [InlineData("CONSUL_HTTP_TOKEN_FILE=token TOKEN_SECRET_NAME=consul-token")]
     [InlineData("Get \"http://10.0.0.1:8500/v1/status/leader\": EOF")]
+    [InlineData("Post \"https://10.96.0.1:443/apis/authentication.k8s.io/v1/tokenreviews\": x509: unknown authority")]
+    [InlineData("Post https://kubernetes.default.svc/apis/authentication.k8s.io/v1/tokenreviews: EOF")]
+    [InlineData("Get \"https://10.96.0.1/api/v1/namespaces/shop/serviceaccounts/[hidden]\": EOF")]
+    [InlineData("Put \"http://consul:8500/v1/kv/[hidden]\": EOF")]
     public void Other_text_stays(string text) => Assert.Equal(text, new SecretFilter().Clean(text));
 
     [Theory]

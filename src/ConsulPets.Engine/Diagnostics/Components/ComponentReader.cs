@@ -8,15 +8,16 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>
 /// Reads the rest of the Helm release of a set, and its client agents. Healthy ones need one round trip.
 /// </summary>
-internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservation set)
+internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set)
 {
     private const int MaxExplained = 4;
 
     private static readonly TimeSpan DeepTimeout = TimeSpan.FromMinutes(1);
 
+    private readonly ClusterConnection cluster = store.Cluster;
     private readonly ComponentDetector detector = new(set.Workload);
     private readonly ComponentPodReader podReader = new(set);
-    private readonly PodExplainer explainer = new(cluster);
+    private readonly PodExplainer explainer = new(store.Cluster);
 
     /// <summary>Whether to search all namespaces for agents, and to try the injector.</summary>
     public bool Deep { get; init; }
@@ -219,7 +220,7 @@ internal sealed class ComponentReader(ClusterConnection cluster, PetSetObservati
                     return [];
                 }
 
-                IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
+                IReadOnlyList<JsonElement> items = await store.ListObjectsAsync(
                     resource,
                     set.Workload.Namespace,
                     selector,

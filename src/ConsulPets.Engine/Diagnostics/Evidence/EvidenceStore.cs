@@ -34,6 +34,8 @@ internal sealed class EvidenceStore(
     /// <summary>The timeout for a read that is not worth waiting for.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan PartTimeout = TimeSpan.FromSeconds(20);
+
     private readonly List<Row> rows = [];
     private readonly ConcurrentDictionary<object, Lazy<Task>> reads = new();
     private readonly ConcurrentQueue<(string Part, string Reason)> unreadParts = new();
@@ -123,27 +125,73 @@ internal sealed class EvidenceStore(
     public Task<Result<T>> TryAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan? timeout = null)
         where T : class => RunAsync<T>(async token => await read(token), timeout);
 
+    /// <summary>Returns the value of a read that starts once for equal IDs.</summary>
+    /// <param name="token">Ends only the wait of this caller, because another one can have more time.</param>
+    public Task<T> ShareAsync<T>(object id, Func<CancellationToken, Task<T>> read, CancellationToken token)
+    {
+        Task sharedRead = reads.GetOrAdd(id, new Lazy<Task>(() => read(cancellationToken))).Value;
+        return ApiWait.MarkIfCanceledAsync(((Task<T>)sharedRead).WaitAsync(token));
+    }
+
+    /// <summary>Returns a Kubernetes object, or null if it does not exist. Equal requests share one read.</summary>
+    public Task<JsonElement?> FindObjectAsync(
+        KubernetesResource kind,
+        string namespaceName,
+        string name,
+        CancellationToken token
+    ) =>
+        ShareAsync(
+            kind.Path(namespaceName, name),
+            stop => cluster.Api.FindAsync(kind, namespaceName, name, stop),
+            token
+        );
+
+    /// <inheritdoc cref="ClusterConnection.GetAsync"/>
+    public async Task<JsonElement> GetWorkloadAsync(ObservedWorkload set, CancellationToken token) =>
+        await FindObjectAsync(KubernetesResource.FromKind(set.Kind), set.Namespace, set.Name, token)
+        ?? throw PetSetObserver.CreateNotFoundError(set.Namespace, set.Name);
+
     /// <summary>Returns a list of Kubernetes objects. Equal requests share one read.</summary>
+    public Task<IReadOnlyList<JsonElement>> ListObjectsAsync(
+        KubernetesResource kind,
+        string? namespaceName,
+        string? labels,
+        string? fields,
+        CancellationToken token
+    ) =>
+        ShareAsync(
+            (kind, namespaceName, labels, fields),
+            stop => cluster.Api.ListAsync(kind, namespaceName, labels, fields, stop),
+            token
+        );
+
+    /// <summary>Returns such a list, or why it cannot be read.</summary>
     public Task<Result<IReadOnlyList<JsonElement>>> ListAsync(
         KubernetesResource kind,
         string? namespaceName,
         string? labels = null,
         string? fields = null
-    )
-    {
-        Lazy<Task> read = new(() =>
-            TryAsync(token => cluster.Api.ListAsync(kind, namespaceName, labels, fields, token))
-        );
-        return (Task<Result<IReadOnlyList<JsonElement>>>)
-            reads.GetOrAdd((kind, namespaceName, labels, fields), read).Value;
-    }
+    ) => TryAsync(token => ListObjectsAsync(kind, namespaceName, labels, fields, token));
 
     /// <summary>Reads a part of a page. After a failure, it records the part as unread, and returns false.</summary>
     public async Task<bool> TryPartAsync(string part, Func<CancellationToken, Task> read, TimeSpan? timeout = null)
     {
-        ObservedFailure? failure = await cluster.RunOptionalAsync(read, cancellationToken, timeout ?? defaultTimeout);
-        RecordFailure(part, failure);
+        ObservedFailure? failure = await cluster.RunOptionalAsync(read, cancellationToken, timeout ?? PartTimeout);
+        if (failure is not null)
+        {
+            bool isForbidden = failure.ErrorId == ErrorId.KubernetesForbidden;
+            AddUnread(part, isForbidden ? "The account lacks the permission." : failure.Message);
+        }
+
         return failure is null;
+    }
+
+    /// <summary>Returns the value of a part of a page, or the default after a failure.</summary>
+    public async Task<T?> ReadPartAsync<T>(string part, Func<CancellationToken, Task<T>> read, TimeSpan? timeout = null)
+    {
+        T? value = default;
+        await TryPartAsync(part, async token => value = await read(token), timeout);
+        return value;
     }
 
     /// <summary>Lists objects for a page. After a failure, it records them as unread, and returns none.</summary>
@@ -152,23 +200,12 @@ internal sealed class EvidenceStore(
         string namespaceName,
         string? labels = null,
         string? fields = null
-    )
-    {
-        Result<IReadOnlyList<JsonElement>> list = await ListAsync(kind, namespaceName, labels, fields);
-        RecordFailure($"{kind.Kind} objects in {namespaceName}", list.Failure);
-        return list.IfRead() ?? [];
-    }
+    ) =>
+        await ReadPartAsync($"{kind.Kind} objects in {namespaceName}", token =>
+            ListObjectsAsync(kind, namespaceName, labels, fields, token)
+        ) ?? [];
 
     public void AddUnread(string part, string reason) => unreadParts.Enqueue((part, reason));
-
-    private void RecordFailure(string part, ObservedFailure? failure)
-    {
-        if (failure is not null)
-        {
-            bool isForbidden = failure.ErrorId == ErrorId.KubernetesForbidden;
-            AddUnread(part, isForbidden ? "The account lacks the permission." : failure.Message);
-        }
-    }
 
     private Task<Result<T>> RunAsync<T>(Func<CancellationToken, Task<T?>> read, TimeSpan? timeout)
         where T : class =>

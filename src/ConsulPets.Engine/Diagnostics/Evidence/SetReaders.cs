@@ -16,7 +16,6 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
     public static readonly EvidenceKey<DataHistory> History = new("the origin of the data");
     public static readonly EvidenceKey<ServerResults<ContainerUsage>> Usage = new("the usage of the servers");
     public static readonly EvidenceKey<ServerResults<ObservedThrottling>> Throttling = new("the throttling");
-    private static readonly EvidenceKey<WorkloadJson> Workload = new("the StatefulSet or DaemonSet");
 
     // With Consul's default timers, followers wait up to ten seconds for a lost leader.
     private static readonly TimeSpan MaxElectionTime = TimeSpan.FromSeconds(15);
@@ -27,17 +26,9 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
     private readonly CapacityReader capacity = new(store.Cluster, set);
     private readonly ActivityReader activity = new(store, set);
 
-    /// <summary>Creates a store with the rows of this table. It sends no request yet.</summary>
-    /// <param name="timeout">For the reads that have none of their own.</param>
-    public static EvidenceStore CreateStore(
-        ClusterConnection cluster,
-        PetSetObservation set,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken,
-        bool isDeep = false
-    )
+    /// <summary>Adds the rows of this table to a store, and returns the store. It sends no request yet.</summary>
+    public static EvidenceStore AddTo(EvidenceStore store, PetSetObservation set, bool isDeep = false)
     {
-        var store = new EvidenceStore(cluster, timeout, cancellationToken);
         var readers = new SetReaders(store, set);
         readers.AddKubernetes(isDeep);
         readers.AddConsul();
@@ -45,8 +36,11 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         return store;
     }
 
-    public static async Task<TemplateSources> ReadSourcesAsync(EvidenceStore store, CancellationToken token) =>
-        await TemplateSources.ReadAsync(store.Cluster, await GetWorkloadAsync(store, token), token);
+    public static async Task<TemplateSources> ReadSourcesAsync(
+        EvidenceStore store,
+        PetSetObservation set,
+        CancellationToken token
+    ) => await TemplateSources.ReadAsync(store.Cluster, await store.GetWorkloadAsync(set.Workload, token), token);
 
     /// <param name="name">Null for all nodes.</param>
     public static async Task<IReadOnlyList<ObservedNode>> ReadNodesAsync(
@@ -62,10 +56,9 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
 
     private void AddKubernetes(bool isDeep)
     {
-        store.AddComposite(Workload, async token => new WorkloadJson(await cluster.GetAsync(workload, token)));
-        store.Add(Update, async token => PlacementReader.ParseUpdateStrategy(await GetWorkloadAsync(store, token)));
-        store.Add(Placement, async token => PlacementReader.ParsePlacement(await GetWorkloadAsync(store, token)));
-        store.Add(Limits, async token => capacity.GetLimits(await GetWorkloadAsync(store, token)));
+        store.Add(Update, async token => PlacementReader.ParseUpdateStrategy(await GetWorkloadAsync(token)));
+        store.Add(Placement, async token => PlacementReader.ParsePlacement(await GetWorkloadAsync(token)));
+        store.Add(Limits, async token => capacity.GetLimits(await GetWorkloadAsync(token)));
         store.Add(Bootstrap, ReadBootstrapAsync);
         store.Add(Nodes, token => ReadNodesAsync(cluster.Api, null, token));
         store.Add(Budgets, ReadBudgetsAsync);
@@ -75,10 +68,10 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         );
         store.Add(Settings, FindSettingsChangeAsync);
         store.AddComposite(Controller, FindControllerAsync);
-        store.AddComposite(Components, token => new ComponentReader(cluster, set) { Deep = isDeep }.ReadAsync(token));
-        if (workload.Release is { } release)
+        store.AddComposite(Components, token => new ComponentReader(store, set) { Deep = isDeep }.ReadAsync(token));
+        if (workload.Release is not null)
         {
-            store.AddComposite(Release, new ReleaseReader(cluster, set, release).ReadAsync);
+            store.AddComposite(Release, new ReleaseReader(store, set).ReadAsync);
         }
     }
 
@@ -117,20 +110,19 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         store.AddComposite(Probe, CheckProbeAsync);
     }
 
-    private static async Task<JsonElement> GetWorkloadAsync(EvidenceStore store, CancellationToken token) =>
-        (await ApiWait.MarkIfCanceledAsync(store.GetAsync(Workload).WaitAsync(token))).Json;
+    private Task<JsonElement> GetWorkloadAsync(CancellationToken token) => store.GetWorkloadAsync(workload, token);
 
     private async Task<ObservedBootstrap> ReadBootstrapAsync(CancellationToken token)
     {
-        JsonElement json = await GetWorkloadAsync(store, token);
+        JsonElement json = await GetWorkloadAsync(token);
         return await new ServerConfigMaps(cluster.Api).ReadBootstrapAsync(workload, json, token);
     }
 
     private async Task<Result<GitOpsController>> FindControllerAsync(CancellationToken token) =>
-        await gitOps.FindAsync($"{workload.Kind}", await GetWorkloadAsync(store, token), token);
+        await gitOps.FindAsync($"{workload.Kind}", await GetWorkloadAsync(token), token);
 
     private async Task<ConfigMapChange?> FindSettingsChangeAsync(CancellationToken token) =>
-        await gitOps.FindLastSettingsChangeAsync(await GetWorkloadAsync(store, token), token);
+        await gitOps.FindLastSettingsChangeAsync(await GetWorkloadAsync(token), token);
 
     private Task<DataHistory> ReadHistoryAsync(CancellationToken token) =>
         new DataHistoryReader(cluster, set) { ReadBackups = new BackupReader(cluster.Api).ReadDatesAsync }.ReadAsync(
@@ -198,6 +190,4 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
             },
         ];
     }
-
-    private sealed record WorkloadJson(JsonElement Json);
 }

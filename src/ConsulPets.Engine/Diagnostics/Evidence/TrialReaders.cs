@@ -19,7 +19,7 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
     public void AddDeep()
     {
         AddColdStart();
-        store.AddComposite(Applications, new ApplicationProbe(cluster, set).RunAsync, ReadCost.Pods);
+        store.AddComposite(Applications, new ApplicationProbe(store, set).RunAsync, ReadCost.Pods);
         store.AddComposite(Data, token => new DataSurveyor(cluster, set).SurveyAsync(token), ReadCost.Large);
         store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
         store.AddComposite(SetEvidence.Mesh, FindMeshFaultsAsync, ReadCost.Large);
@@ -40,7 +40,7 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
     private async Task<ObservedStart> ProbeColdStartAsync(CancellationToken cancellationToken)
     {
         ReadAhead.DiscardPrefetchedResponses();
-        TemplateSources template = await SetReaders.ReadSourcesAsync(store, cancellationToken);
+        TemplateSources template = await SetReaders.ReadSourcesAsync(store, set, cancellationToken);
         ObservedStart start = StartReader.Read(set, template);
         var probe = new ColdStartProbe(cluster, set, template.Workload);
         try

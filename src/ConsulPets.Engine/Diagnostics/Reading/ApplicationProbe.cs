@@ -7,8 +7,9 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Finds the Services that applications use, and tries them with an <see cref="ApplicationPod"/>.</summary>
-internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservation set)
+internal sealed class ApplicationProbe(EvidenceStore store, PetSetObservation set)
 {
+    private readonly ClusterConnection cluster = store.Cluster;
     private readonly ObservedWorkload workload = set.Workload;
 
     public Task<Result<ObservedApplications>> RunAsync(CancellationToken cancellationToken) =>
@@ -20,7 +21,7 @@ internal sealed class ApplicationProbe(ClusterConnection cluster, PetSetObservat
     {
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
         string[] expectedNames = GetExpectedServiceNames();
-        IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(cluster, workload, cancellationToken);
+        IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(store, workload, cancellationToken);
         var applications = new ObservedApplications(services) { PublishedService = expectedNames.FirstOrDefault() };
 
         // Applications of a set from this module use only the client Service, and not the headless one.

@@ -13,7 +13,7 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
 
     /// <summary>Creates a reader that shares no evidence with the checks.</summary>
     public CauseReader(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
-        : this(SetReaders.CreateStore(cluster, set, EvidenceStore.ShortTimeout, cancellationToken), set) { }
+        : this(SetReaders.AddTo(new(cluster, EvidenceStore.ShortTimeout, cancellationToken), set), set) { }
 
     /// <inheritdoc cref="UnmanagedCauses.Find"/>
     public async Task<Cause?> FindUnmanagedCauseAsync(UnmanagedWorkload unmanaged) =>
@@ -141,7 +141,7 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
             set.ConsulRefusal is null && observation.Servers.All(server => server.Pod != pod.Name)
         );
         Task<(string Pod, string Answer)[]> answers = ReadEachAsync(unreachablePods, QueryInsidePodAsync);
-        TemplateSources? template = await FindAsync(token => SetReaders.ReadSourcesAsync(store, token));
+        TemplateSources? template = await FindAsync(token => SetReaders.ReadSourcesAsync(store, set, token));
         return evidence with
         {
             Start = template is null ? null : StartReader.Read(observation, template),

@@ -7,20 +7,14 @@ namespace ConsulPets.Engine.Diagnostics;
 internal static class ServiceLister
 {
     public static async Task<IReadOnlyList<ListedService>> ReadAsync(
-        ClusterConnection cluster,
+        EvidenceStore store,
         ObservedWorkload workload,
-        CancellationToken cancellationToken
+        CancellationToken token
     )
     {
         IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
-            cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken),
-            cluster.Api.ListAsync(
-                KubernetesResource.Pods,
-                workload.Namespace,
-                workload.Selector,
-                null,
-                cancellationToken
-            )
+            store.ListObjectsAsync(KubernetesResource.Services, workload.Namespace, null, null, token),
+            store.ListObjectsAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, token)
         );
         return [.. lists[0].Select(service => ParseService(service, workload, lists[1]))];
     }

@@ -25,7 +25,7 @@ internal sealed class ServingSurvey(EvidenceStore store, PetSetObservation set)
             cancellationToken
         );
         Result<IReadOnlyList<ListedService>> services = await store.TryAsync(
-            timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
+            timeoutToken => ServiceLister.ReadAsync(store, workload, timeoutToken),
             EvidenceStore.ShortTimeout
         );
         ServerResults<ObservedThrottling> throttling = await store.GetAsync(SetReaders.Throttling);

@@ -22,6 +22,9 @@ internal sealed class ObjectStatus(string kind, JsonElement item)
     /// <summary>What is not as it should be. Empty for an object that is ready, or that has no status.</summary>
     public IEnumerable<string> Remarks => FindUnsettledParts().Concat(FindConditions().Select(Describe));
 
+    /// <summary>The reasons of the conditions among the remarks.</summary>
+    public IEnumerable<string> Reasons => FindConditions().Select(static condition => condition.Text("reason"));
+
     private static string Describe(JsonElement condition)
     {
         string state = $"{condition.Text("type")}={condition.Text("status")}";

@@ -5,27 +5,29 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Finds a Helm release of Consul that has no servers, and describes those that it should have.</summary>
-internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceName)
+internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
 {
-    private const string ChartLabel = "chart=consul-helm";
+    private const string ChartLabels = "chart=consul-helm,release";
+
+    private readonly ClusterConnection cluster = store.Cluster;
 
     /// <summary>Returns the error for a release that explains why a set does not exist. Null if none does.</summary>
     /// <inheritdoc cref="FindAsync"/>
-    public async Task<ConsulPetsException?> FindErrorAsync(string? name, CancellationToken cancellationToken)
+    public async Task<ConsulPetsException?> FindErrorAsync(string? name)
     {
-        if (await FindAsync(name, cancellationToken) is not { Workload: var servers })
+        if (await FindAsync(name) is not { Workload: var servers })
         {
             return null;
         }
 
-        ObservedRelease release = await ReadAsync(servers, cancellationToken);
+        ObservedRelease release = await new ReleaseReader(store, servers).ReadAsync(store.StopToken);
         if (release.Job is null && !release.Revision.Shows(static revision => !revision.IsDeployed))
         {
             return null;
         }
 
         // An error reaches reports, which quote no log.
-        string detail = PlainText.Sanitize(ReleaseCheck.Evaluate(release, cluster.Clock.GetUtcNow()).Detail);
+        string detail = PlainText.Sanitize(ReleaseCheck.Evaluate(release, store.Now).Detail);
         return new ConsulPetsException(
             ErrorId.PetSetNotFound,
             $"Consul in namespace '{namespaceName}' has no servers. {detail}",
@@ -34,26 +36,12 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
         );
     }
 
-    public Task<ObservedRelease> ReadAsync(ObservedWorkload servers, CancellationToken cancellationToken)
-    {
-        var set = new PetSetObservation
-        {
-            ObservedAt = cluster.Clock.GetUtcNow(),
-            Workload = servers,
-            Pods = [],
-        };
-        return new ReleaseReader(cluster, set, servers.Release!).ReadAsync(cancellationToken);
-    }
-
     /// <param name="name">The name of the release or of its servers. Null for the first such release.</param>
-    public async Task<DiagnosticTarget?> FindAsync(string? name, CancellationToken cancellationToken)
+    public async Task<DiagnosticTarget?> FindAsync(string? name)
     {
-        var revisionsRead = cluster.ReadOptionalAsync(
-            token => ReleaseIndex.ListAsync(cluster.Api, namespaceName, null, token),
-            cancellationToken
-        );
-        var accountsRead = ListChartObjectsAsync(KubernetesResource.ServiceAccounts, cancellationToken);
-        JsonElement[] pods = await ListChartObjectsAsync(KubernetesResource.Pods, cancellationToken);
+        var revisionsRead = ReadOptionalAsync(token => ReleaseIndex.ListAsync(cluster.Api, namespaceName, null, token));
+        var accountsRead = ListChartObjectsAsync(KubernetesResource.ServiceAccounts);
+        JsonElement[] pods = await ListChartObjectsAsync(KubernetesResource.Pods);
         JsonElement[] objects = [.. pods, .. await accountsRead];
         ILookup<string, ReleaseRevision>? revisions = await revisionsRead;
 
@@ -69,13 +57,13 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
             bool hasServerPods = pods.Any(pod =>
                 GetRelease(pod) == release && ComponentDetector.GetRole(pod) == "server"
             );
-            if (!isInstalled || hasServerPods || await HasServersAsync(release, cancellationToken))
+            if (!isInstalled || hasServerPods || await HasServersAsync(release))
             {
                 continue;
             }
 
             JsonElement example = Array.Find(objects, item => GetRelease(item) == release);
-            DiagnosticTarget? target = await DescribeServersAsync(release, newest, example, cancellationToken);
+            DiagnosticTarget? target = await DescribeServersAsync(release, newest, example);
             bool isNamed = name is null || name == release || name == target?.Servers.Name;
             if (target is not null && isNamed)
             {
@@ -88,21 +76,18 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
 
     private static string GetRelease(JsonElement item) => item.Text("metadata", "labels", "release");
 
-    private async Task<JsonElement[]> ListChartObjectsAsync(
-        KubernetesResource resource,
-        CancellationToken cancellationToken
-    )
-    {
-        IReadOnlyList<JsonElement>? items = await cluster.ReadOptionalAsync(
-            token => cluster.Api.ListAsync(resource, namespaceName, $"{ChartLabel},release", null, token),
-            cancellationToken
-        );
-        return [.. items ?? []];
-    }
+    private Task<T?> ReadOptionalAsync<T>(Func<CancellationToken, Task<T>> read) =>
+        cluster.ReadOptionalAsync(read, store.StopToken);
 
-    private async Task<bool> HasServersAsync(string release, CancellationToken cancellationToken)
+    private async Task<JsonElement[]> ListChartObjectsAsync(KubernetesResource kind) =>
+        [
+            .. await ReadOptionalAsync(token => cluster.Api.ListAsync(kind, namespaceName, ChartLabels, null, token))
+                ?? [],
+        ];
+
+    private async Task<bool> HasServersAsync(string release)
     {
-        var sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken);
+        var sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, store.StopToken);
         return sets.Any(set => set.ChartRelease == release);
     }
 
@@ -110,16 +95,10 @@ internal sealed class ReleaseFinder(ClusterConnection cluster, string namespaceN
     private async Task<DiagnosticTarget?> DescribeServersAsync(
         string release,
         ReleaseRevision? newest,
-        JsonElement example,
-        CancellationToken cancellationToken
+        JsonElement example
     )
     {
-        HelmRevision? content = newest is null
-            ? null
-            : await cluster.ReadOptionalAsync(
-                token => HelmRevision.FindAsync(cluster.Api, namespaceName, newest.Secret, token),
-                cancellationToken
-            );
+        var content = await ReadOptionalAsync(token => ReleaseIndex.FindAsync(store, namespaceName, newest, token));
         JsonElement json = (content?.FindAll("StatefulSet") ?? [])
             .Select(static item => JsonSerializer.SerializeToElement(item))
             .FirstOrDefault(RunsServers);

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Lists the revisions of Helm releases by the labels of their Secrets, and reads no content.</summary>
+/// <summary>Lists the revisions of Helm releases by the labels of their Secrets.</summary>
 internal static class ReleaseIndex
 {
     /// <summary>Returns the revisions of each release, with the newest one first.</summary>
@@ -31,6 +32,20 @@ internal static class ReleaseIndex
         return revisions
             .OrderByDescending(static item => item.Revision.Number)
             .ToLookup(static item => item.Release, static item => item.Revision);
+    }
+
+    /// <summary>Returns the content of a revision. Null if there is none.</summary>
+    public static async Task<HelmRevision?> FindAsync(
+        EvidenceStore store,
+        string namespaceName,
+        ReleaseRevision? revision,
+        CancellationToken token
+    )
+    {
+        return revision is null ? null : await store.ShareAsync(revision, ReadAsync, token);
+
+        Task<HelmRevision?> ReadAsync(CancellationToken stop) =>
+            HelmRevision.FindAsync(store.Cluster.Api, namespaceName, revision.Secret, stop);
     }
 
     private static ReleaseRevision Parse(JsonElement secret)

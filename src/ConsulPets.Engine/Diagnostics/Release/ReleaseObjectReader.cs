@@ -6,20 +6,16 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Reads each object that a revision of a Helm release names, of any kind.</summary>
-internal sealed class ReleaseObjectReader(ClusterConnection cluster, string namespaceName)
+internal sealed class ReleaseObjectReader(EvidenceStore store, string namespaceName)
 {
     // HashiCorp's chart has about 120 objects with all its parts, but a chart that includes it can have any number.
     private const int MaxObjects = 400;
     private const int MaxParallelReads = 16;
 
-    private readonly ResourceFinder resources = new(cluster.Api);
+    private readonly ResourceFinder resources = new(store.Cluster.Api);
 
     /// <param name="earlier">The revision before, whose objects a failed upgrade can have left.</param>
-    public async Task<ReleaseObject[]> ReadAsync(
-        HelmRevision newest,
-        HelmRevision? earlier,
-        CancellationToken cancellationToken
-    )
+    public async Task<ReleaseObject[]> ReadAsync(HelmRevision newest, HelmRevision? earlier)
     {
         IEnumerable<Entry> hooks =
             from hook in newest.Hooks
@@ -36,21 +32,24 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
         var options = new ParallelOptions
         {
             MaxDegreeOfParallelism = MaxParallelReads,
-            CancellationToken = cancellationToken,
+            CancellationToken = store.StopToken,
         };
         await Parallel.ForAsync(0, entries.Length, options, async (index, token) =>
-            objects[index] = index < MaxObjects ? await ReadAsync(entries[index], token) : Unread(entries[index])
+            objects[index] = index < MaxObjects ? await ShareAsync(entries[index], token) : Unread(entries[index])
         );
         return [.. objects.OfType<ReleaseObject>()];
     }
 
     private static ReleaseObject Unread(Entry entry) => new(entry.Kind, entry.Name, ["not read"], IsSettled: false);
 
+    private Task<ReleaseObject?> ShareAsync(Entry entry, CancellationToken token) =>
+        store.ShareAsync((entry.Kind, entry.Name, entry.Origin), stop => ReadAsync(entry, stop), token);
+
     private async Task<ReleaseObject?> ReadAsync(Entry entry, CancellationToken cancellationToken)
     {
         KubernetesResource? resource = null;
         JsonElement? live = null;
-        ObservedFailure? failure = await cluster.RunOptionalAsync(
+        ObservedFailure? failure = await store.Cluster.RunOptionalAsync(
             async token =>
             {
                 resource = await resources.FindAsync($"{entry.Manifest["apiVersion"]}", entry.Kind, token);
@@ -95,11 +94,11 @@ internal sealed class ReleaseObjectReader(ClusterConnection cluster, string name
         string objectNamespace = entry.Manifest["metadata"]?["namespace"]?.ToString() ?? namespaceName;
         if (entry.Kind != "Secret")
         {
-            return await cluster.Api.FindAsync(resource, objectNamespace, entry.Name, cancellationToken);
+            return await store.FindObjectAsync(resource, objectNamespace, entry.Name, cancellationToken);
         }
 
         JsonElement? secret = null;
-        await cluster.Api.ForEachAsync(
+        await store.Cluster.Api.ForEachAsync(
             resource,
             objectNamespace,
             null,

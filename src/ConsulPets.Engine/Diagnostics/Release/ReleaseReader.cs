@@ -7,11 +7,25 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Reads the state of a Helm release. A deployed one needs one small request.</summary>
-/// <param name="set">Its servers, which need not exist.</param>
-internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation set, string name)
+internal sealed class ReleaseReader(EvidenceStore store, PetSetObservation set)
 {
+    private readonly ClusterConnection cluster = store.Cluster;
+    private readonly string name = set.Workload.Release!;
     private readonly string namespaceName = set.Workload.Namespace;
-    private readonly PodExplainer explainer = new(cluster);
+    private readonly PodExplainer explainer = new(store.Cluster);
+    private readonly ReleaseObjectReader objectReader = new(store, set.Workload.Namespace);
+
+    /// <summary>Creates a reader for servers that were not observed, and that need not exist.</summary>
+    public ReleaseReader(EvidenceStore store, ObservedWorkload servers)
+        : this(
+            store,
+            new PetSetObservation
+            {
+                ObservedAt = store.Now,
+                Workload = servers,
+                Pods = [],
+            }
+        ) { }
 
     /// <summary>Returns Helm's description of a revision without secrets, which can repeat any of its values.</summary>
     public static string GetReason(HelmRevision revision)
@@ -27,6 +41,30 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
         }
 
         return filter.Clean(StatusText.WithoutObjects(revision.Description));
+    }
+
+    /// <summary>Returns the newest revision and all its objects, for a page.</summary>
+    public async Task<(HelmRevision? Newest, ReleaseObject[] Objects)> ReadContentAsync()
+    {
+        if (set.Workload.Release is null)
+        {
+            return (null, []);
+        }
+
+        HelmRevision? newest = null;
+        HelmRevision? earlier = null;
+        await store.TryPartAsync("Helm release", async token =>
+        {
+            ReleaseRevision[] revisions = await ListRevisionsAsync(token);
+            newest = await ReleaseIndex.FindAsync(store, namespaceName, revisions.FirstOrDefault(), token)
+                ?? throw new IOException("The release has no Secret.");
+
+            // An upgrade starts from the deployed revision, or else from the last one.
+            ReleaseRevision? start = Array.Find(revisions, static item => item.IsDeployed)
+                ?? revisions.ElementAtOrDefault(1);
+            earlier = start == revisions[0] ? null : await ReleaseIndex.FindAsync(store, namespaceName, start, token);
+        });
+        return (newest, newest is null ? [] : await objectReader.ReadAsync(newest, earlier));
     }
 
     public async Task<ObservedRelease> ReadAsync(CancellationToken cancellationToken)
@@ -54,19 +92,20 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
             return release;
         }
 
-        var reader = new ReleaseObjectReader(cluster, namespaceName);
-        return release with { Objects = await reader.ReadAsync(content, earlier: null, cancellationToken) };
+        return release with
+        {
+            Objects = await objectReader.ReadAsync(content, earlier: null),
+        };
 
         async Task<ReleaseRevision?> ReadNewestAsync(CancellationToken token)
         {
-            var revisions = await ReleaseIndex.ListAsync(cluster.Api, namespaceName, name, token);
-            ReleaseRevision? newest = revisions[name].FirstOrDefault();
+            ReleaseRevision? newest = (await ListRevisionsAsync(token)).FirstOrDefault();
             if (newest is null or { IsDeployed: true })
             {
                 return newest;
             }
 
-            content = await HelmRevision.FindAsync(cluster.Api, namespaceName, newest.Secret, token);
+            content = await ReleaseIndex.FindAsync(store, namespaceName, newest, token);
             return content is null
                 ? null
                 : newest with
@@ -75,6 +114,16 @@ internal sealed class ReleaseReader(ClusterConnection cluster, PetSetObservation
                     IsOnlyConsul = content.ChartVersion is not null,
                 };
         }
+    }
+
+    private async Task<ReleaseRevision[]> ListRevisionsAsync(CancellationToken token)
+    {
+        var index = await store.ShareAsync(
+            ("revisions", name),
+            stop => ReleaseIndex.ListAsync(cluster.Api, namespaceName, name, stop),
+            token
+        );
+        return [.. index[name]];
     }
 
     // Invalid Base64 can be the very reason for the failure.

@@ -13,19 +13,8 @@ internal sealed class ComponentLogReader(EvidenceStore store)
     private const int MaxTailLines = 5000;
     private const int MaxBytes = 4 << 20;
 
-    public async Task<ComponentLog[]> ReadAsync(IEnumerable<InstalledPod> pods)
-    {
-        var runs = new List<Task<ComponentLog>>();
-        foreach (InstalledPod pod in pods)
-        {
-            foreach (JsonElement container in pod.Containers)
-            {
-                runs.AddRange(ReadRuns(pod, container));
-            }
-        }
-
-        return await Task.WhenAll(runs);
-    }
+    public async Task<ComponentLog[]> ReadAsync(IEnumerable<InstalledPod> pods) =>
+        await Task.WhenAll(pods.SelectMany(pod => pod.Containers.SelectMany(container => ReadRuns(pod, container))));
 
     private IEnumerable<Task<ComponentLog>> ReadRuns(InstalledPod pod, JsonElement container)
     {

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -12,11 +14,14 @@ internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget ta
     public static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(2);
 
     private readonly List<Fact> facts = [];
-    private IReadOnlyList<ObservedServer> servers = [];
+    private readonly ReleaseReader releaseReader = new(store, target.Workload);
 
     public static string ModuleVersion => typeof(DiagnosticSummary).Assembly.GetName().Version!.ToString(3);
 
-    public Installation Installation { get; private set; } = new(target.Servers);
+    public Installation Installation { get; private set; } = new();
+
+    /// <summary>Null if the servers are not a pet set, or cannot be observed.</summary>
+    public PetSetObservation? Set { get; private set; }
 
     public SecretFilter Filter => filter;
 
@@ -28,35 +33,36 @@ internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget ta
     /// <summary>The Pods whose logs are read: the servers, and examples of the others.</summary>
     public IEnumerable<InstalledPod> ExamplePods => Installation.Workloads.SelectMany(SelectExamples);
 
-    /// <summary>Creates the store of a page. The checks have their own, which belongs to their observation.</summary>
-    public static EvidenceStore CreateStore(ClusterConnection cluster, CancellationToken cancellationToken) =>
-        new(cluster, TimeSpan.FromSeconds(20), cancellationToken);
-
     public async Task ReadAsync()
     {
-        Task<string> versionRead = ReadKubernetesVersionAsync();
+        Task<int?> versionRead = store.ReadPartAsync("Version of Kubernetes", store.Cluster.Api.ReadMinorVersionAsync);
+
+        // The checks share the lists of the page, which must not be older than their observation.
+        Set = target.IsOnlyRelease ? null : await store.ReadPartAsync("Checks", ObserveAsync, CheckTimeout);
+        var releaseRead = releaseReader.ReadContentAsync();
+        Task<Fact[]?> findingsRead = store.ReadPartAsync("Checks", RunChecksAsync, CheckTimeout);
+        Task<Fact[]?> anonymousRead = store.ReadPartAsync("Anonymous token", ReadAnonymousTokenAsync);
         Installation = await new InstallationReader(store, target).ReadAsync();
         Task secretsRead = new SecretLearner(store, filter).LearnAsync(Installation, target.Workload);
         Logs = await new ComponentLogReader(store).ReadAsync(ExamplePods);
         NameSkippedLogs();
+        await secretsRead;
 
-        // The checks come after the logs, because a server logs the requests that it denies.
-        await Task.WhenAll(secretsRead, RunChecksAsync());
-
-        AddVersions(await versionRead);
-        AddFindings();
-        AddSettings();
+        (HelmRevision? release, ReleaseObject[] objects) = await releaseRead;
+        AddVersions(await versionRead, release);
+        AddSettings(release);
+        facts.AddRange(await findingsRead ?? []);
+        facts.AddRange(await anonymousRead ?? []);
         InstalledPod[] pods = [.. Installation.Pods];
         var workloadFacts = new WorkloadFacts(target, store.Now);
         facts.AddRange(Installation.Workloads.SelectMany(workloadFacts.Describe));
-        facts.AddRange(ClientSettings.Describe(servers));
         facts.AddRange(Installation.UnusedClaims.Select(workloadFacts.DescribeUnusedClaim));
-        facts.AddRange(ReleaseFacts.Describe(Installation.ReleaseObjects));
+        facts.AddRange(ReleaseFacts.Describe(objects));
         facts.AddRange(Installation.UnsyncedResources.Select(workloadFacts.Describe));
         facts.AddRange(Installation.NetworkPolicies.Select(NetworkFacts.DescribePolicy));
         facts.AddRange(Installation.Services.Select(service => NetworkFacts.DescribeService(service, pods)));
         facts.AddRange(EventFacts.Describe(Installation.Warnings, pods, store.Now));
-        facts.AddRange(LogFacts.Describe(Logs, target.Servers.Namespace, store.Now));
+        facts.AddRange(LogFacts.Describe(Logs, target.Servers, store.Now));
     }
 
     /// <param name="applicationFacts">The facts about an application, which come first in each section.</param>
@@ -88,57 +94,55 @@ internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget ta
         }
     }
 
-    private Task<bool> RunChecksAsync() =>
-        store.TryPartAsync("Checks", target.IsOnlyRelease ? CheckReleaseAsync : CheckServersAsync, CheckTimeout);
+    private Task<PetSetObservation> ObserveAsync(CancellationToken cancellationToken) =>
+        target.IsPetSet
+            ? new PetSetChecker(store.Cluster).ObserveServersAsync(target.Workload, cancellationToken)
+            : throw new IOException($"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
 
-    private async Task CheckServersAsync(CancellationToken cancellationToken)
+    private async Task<Fact[]> RunChecksAsync(CancellationToken cancellationToken)
     {
-        if (!target.IsPetSet)
+        if (target.IsOnlyRelease)
         {
-            throw new IOException($"The {target.Servers.Kind} '{target.Servers.Name}' is not a pet set.");
+            ObservedRelease release = await releaseReader.ReadAsync(cancellationToken);
+            string text = $"The release has no servers. {ReleaseCheck.Evaluate(release, store.Now).Detail}";
+            return [new Fact(PageSection.Findings, null, text, FactPriority.High)];
+        }
+
+        if (Set is null)
+        {
+            return [];
         }
 
         var checker = new PetSetChecker(store.Cluster);
-        (PetSetObservation set, CollectedEvidence evidence) = await checker.ObserveAsync(
-            target.Workload,
-            cancellationToken
-        );
+        var (set, evidence) = await checker.CollectAsync(store, Set).WaitAsync(cancellationToken);
         Checks = PetSetChecks.Run(set, evidence);
-        servers = set.Servers;
-        if (servers.All(static server => server.Settings.Count == 0))
+        return
+        [
+            .. FindingFacts.Describe("Test-ConsulPetSet", Checks),
+            .. ClientSettings.Describe(set.Servers),
+            .. ClientSettings.Describe(evidence.Find(SetEvidence.Certificates) ?? []),
+        ];
+    }
+
+    // Without ACLs, a server would log the request as an error.
+    private async Task<Fact[]> ReadAnonymousTokenAsync(CancellationToken cancellationToken)
+    {
+        if (Set?.Consul is null || !Set.Servers.Any(ClientSettings.HasAcls))
         {
-            store.AddUnread("Settings in effect", "No server has reported them. The token needs agent:read.");
+            return [];
         }
+
+        var reader = new GrantReader(store.Cluster.Agent(Set));
+        List<string> lines = await reader.ReadAsync($"token/{AclToken.AnonymousAccessor}", cancellationToken);
+        return [.. lines.Select(static line => new Fact(PageSection.Anonymous, null, line, FactPriority.Normal))];
     }
 
-    private async Task CheckReleaseAsync(CancellationToken cancellationToken)
+    private void AddVersions(int? kubernetesMinor, HelmRevision? release)
     {
-        var finder = new ReleaseFinder(store.Cluster, target.Servers.Namespace);
-        CheckVerdict verdict = ReleaseCheck.Evaluate(
-            await finder.ReadAsync(target.Workload, cancellationToken),
-            store.Now
-        );
-        string text = $"The release has no servers. {verdict.Detail}";
-        facts.Add(new Fact(PageSection.Findings, null, text, FactPriority.High));
-    }
-
-    private async Task<string> ReadKubernetesVersionAsync()
-    {
-        int? minor = null;
-        await store.TryPartAsync("Version of Kubernetes", async token =>
-            minor = await store.Cluster.Api.ReadMinorVersionAsync(token)
-        );
-        return minor is null ? "unknown" : $"1.{minor}";
-    }
-
-    private void AddVersions(string kubernetesVersion)
-    {
-        string text = $"ConsulPets {ModuleVersion}, Kubernetes {kubernetesVersion}, {target.Workload.Image}".TrimEnd(
-            ' ',
-            ','
-        );
+        string kubernetes = kubernetesMinor is null ? "unknown" : $"1.{kubernetesMinor}";
+        string text = $"ConsulPets {ModuleVersion}, Kubernetes {kubernetes}, {target.Workload.Image}".TrimEnd(' ', ',');
         facts.Add(new Fact(PageSection.Versions, null, text, FactPriority.High));
-        if (Installation.Release is { } release)
+        if (release is not null)
         {
             string age = Fact.FormatAge(store.Now - (release.Created ?? store.Now));
             text =
@@ -149,17 +153,10 @@ internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget ta
         }
     }
 
-    private void AddFindings()
+    private void AddSettings(HelmRevision? release)
     {
-        if (Checks.Count > 0)
-        {
-            facts.AddRange(FindingFacts.Describe("Test-ConsulPetSet", Checks));
-        }
-    }
-
-    private void AddSettings()
-    {
-        Setting[] values = [.. SettingReader.Read(string.Empty, Installation.Release?.Values ?? default)];
+        JsonElement allValues = release?.Values ?? default;
+        Setting[] values = [.. SettingReader.Read(string.Empty, allValues, release?.DefaultValues ?? default)];
         Setting[] settings =
         [
             .. from map in Installation.ServerConfigMaps
@@ -168,7 +165,7 @@ internal sealed class DiagnosticSummary(EvidenceStore store, DiagnosticTarget ta
             from setting in SettingReader.ReadText(string.Empty, file.Value)
             select setting,
         ];
-        filter.Learn(values.Concat(settings));
+        filter.Learn(SettingReader.Read(string.Empty, allValues).Concat(settings));
         Add(PageSection.Values, values, FactPriority.High);
 
         // With Helm, the user's own settings are among the values.

@@ -19,9 +19,8 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
 
     public static async Task<DiagnosticTarget> FromPetSetAsync(EvidenceStore store, ObservedWorkload set)
     {
-        JsonElement json = default;
-        await store.TryPartAsync($"{set.Kind} {set.Name}", async token =>
-            json = await store.Cluster.GetAsync(set, token)
+        JsonElement json = await store.ReadPartAsync($"{set.Kind} {set.Name}", token =>
+            store.GetWorkloadAsync(set, token)
         );
         return new DiagnosticTarget(new WorkloadId($"{set.Kind}", set.Namespace, set.Name), json, set, IsPetSet: true);
     }
@@ -29,14 +28,12 @@ internal sealed record DiagnosticTarget(WorkloadId Servers, JsonElement Json, Ob
     /// <summary>Returns a workload that runs Consul and is not a pet set. Null if there is none.</summary>
     /// <param name="name">Null for the only one that runs servers.</param>
     public static async Task<DiagnosticTarget?> FindUnmanagedAsync(
-        ClusterConnection cluster,
+        EvidenceStore store,
         string namespaceName,
-        string? name,
-        CancellationToken cancellationToken
+        string? name
     )
     {
         // The module's roles cannot list Deployments, but a Pod names its owner.
-        EvidenceStore store = DiagnosticSummary.CreateStore(cluster, cancellationToken);
         var stateReader = new PodStateReader(store.Now);
         var deployments = (await store.ListPartAsync(KubernetesResource.Deployments, namespaceName)).Select(item =>
             (Id: new WorkloadId("Deployment", namespaceName, item.Name()), Json: item)

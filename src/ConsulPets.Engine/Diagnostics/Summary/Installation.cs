@@ -1,13 +1,11 @@
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Manifests;
 using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>The objects that belong to one Consul. A part that cannot be read is empty.</summary>
-/// <param name="Servers">The workload of the servers, which does not have to be a pet set.</param>
-internal sealed record Installation(WorkloadId Servers)
+internal sealed record Installation
 {
     /// <summary>The servers first, and then those with a fault.</summary>
     public IReadOnlyList<InstalledWorkload> Workloads { get; init; } = [];
@@ -22,10 +20,6 @@ internal sealed record Installation(WorkloadId Servers)
 
     /// <summary>Only read if the release has an injector.</summary>
     public IReadOnlyList<MeshResource> UnsyncedResources { get; init; } = [];
-
-    public HelmRevision? Release { get; init; }
-
-    public IReadOnlyList<ReleaseObject> ReleaseObjects { get; init; } = [];
 
     /// <summary>The claims of the namespace that no Pod mounts.</summary>
     public IReadOnlyList<JsonElement> UnusedClaims { get; init; } = [];

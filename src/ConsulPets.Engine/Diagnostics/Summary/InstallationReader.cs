@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
-using ConsulPets.Engine.Manifests;
 using ConsulPets.Engine.Mesh;
 using ConsulPets.Mesh;
 
@@ -27,18 +25,16 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
         var servicesRead = store.ListPartAsync(KubernetesResource.Services, namespaceName);
         var policiesRead = store.ListPartAsync(KubernetesResource.NetworkPolicies, namespaceName);
         var eventsRead = store.ListPartAsync(KubernetesResource.Events, namespaceName, fields: "type=Warning");
-        Task<(HelmRevision? Newest, ReleaseObject[] Objects)> releaseRead = ReadReleaseAsync();
         var claimsRead = store.ListPartAsync(KubernetesResource.Claims, namespaceName);
-        Task<JsonElement[]> configMapsRead = ReadConfigMapsAsync();
+        var configMapsRead = Task.WhenAll(new TemplateReferences(target.Json).ConfigMaps.Select(ReadConfigMapAsync));
         InstalledWorkload[] workloads = await ReadWorkloadsAsync();
 
-        var installation = new Installation(target.Servers) { Workloads = workloads };
+        var installation = new Installation { Workloads = workloads };
+        JsonElement[] localPods = [.. installation.Pods.Select(static pod => pod.Json).Where(IsInNamespace)];
         Dictionary<string, string>[] podLabels =
         [
             new(target.Workload.TemplateLabels),
-            .. installation
-                .Pods.Where(pod => pod.State.Namespace == namespaceName)
-                .Select(static pod => pod.Json.Labels()),
+            .. localPods.Select(KubernetesJson.Labels),
         ];
         IEnumerable<JsonElement> warnings = (await eventsRead).Where(item => IsAbout(item, installation));
         IEnumerable<JsonElement> rejections = workloads.Any(IsInjector)
@@ -53,9 +49,7 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
             ],
             Warnings = [.. warnings.UnionBy(rejections, static item => item.Uid())],
             ServerConfigMaps = await configMapsRead,
-            Release = (await releaseRead).Newest,
-            ReleaseObjects = (await releaseRead).Objects,
-            UnusedClaims = await FindUnusedClaimsAsync(await claimsRead, installation),
+            UnusedClaims = await FindUnusedClaimsAsync(await claimsRead, localPods),
             UnsyncedResources = workloads.Any(IsInjector) ? await ReadUnsyncedResourcesAsync() : [],
         };
     }
@@ -69,16 +63,9 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
     // A Pod that the injector rejects, or that is rejected for what the injector has added, leaves only an Event.
     private async Task<IEnumerable<JsonElement>> ReadRejectionsAsync(IReadOnlyList<JsonElement> localEvents)
     {
-        IReadOnlyList<JsonElement> events = localEvents;
-        await store.TryPartAsync("Rejected Pods in other namespaces", async token =>
-            events = await store.Cluster.Api.ListAsync(
-                KubernetesResource.Events,
-                null,
-                null,
-                "reason=FailedCreate",
-                token
-            )
-        );
+        IReadOnlyList<JsonElement> events = await store.ReadPartAsync("Rejected Pods in other namespaces", token =>
+            store.ListObjectsAsync(KubernetesResource.Events, null, null, "reason=FailedCreate", token)
+        ) ?? localEvents;
         return events.Where(static item =>
             item.Text("reason") == "FailedCreate" && item.Text("message").Contains("consul", StringComparison.Ordinal)
         );
@@ -86,21 +73,17 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
 
     private async Task<MeshResource[]> ReadUnsyncedResourcesAsync()
     {
-        IReadOnlyList<MeshResource> resources = [];
-        await store.TryPartAsync("Custom resources", async token =>
-            resources = await MeshResourceReader.ListAsync(store.Cluster.Api, ResourceKind.All, token)
-        );
+        IReadOnlyList<MeshResource> resources = await store.ReadPartAsync("Custom resources", token =>
+            MeshResourceReader.ListAsync(store.Cluster.Api, ResourceKind.All, token)
+        ) ?? [];
         return [.. resources.Where(static resource => resource.IsSynced is not true)];
     }
 
     // The other Pods of the namespace are read only if Consul's own do not explain each claim.
-    private async Task<JsonElement[]> FindUnusedClaimsAsync(IEnumerable<JsonElement> claims, Installation installation)
+    private async Task<JsonElement[]> FindUnusedClaimsAsync(IEnumerable<JsonElement> claims, JsonElement[] ownPods)
     {
         Dictionary<string, JsonElement> unusedClaims = claims.ToDictionary(static claim => claim.Name());
-        installation
-            .Pods.Where(pod => pod.State.Namespace == namespaceName)
-            .ToList()
-            .ForEach(pod => MarkAsUsed(pod.Json));
+        Array.ForEach(ownPods, MarkAsUsed);
         bool isRead =
             unusedClaims.Count == 0
             || await store.TryPartAsync("Unused claims", token =>
@@ -124,6 +107,8 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
             }
         }
     }
+
+    private bool IsInNamespace(JsonElement item) => item.Namespace() == namespaceName;
 
     private bool IsOwnService(JsonElement service, Dictionary<string, string>[] podLabels) =>
         service.Name() == (target.Workload.ServiceName ?? target.Servers.Name)
@@ -232,48 +217,9 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
         }
     }
 
-    private async Task<JsonElement[]> ReadConfigMapsAsync()
-    {
-        var maps = new ConcurrentBag<JsonElement>();
-        await Task.WhenAll(new TemplateReferences(target.Json).ConfigMaps.Select(AddAsync));
-        return [.. maps.OrderBy(static map => map.Name(), StringComparer.Ordinal)];
-
-        Task AddAsync(string name) =>
-            store.TryPartAsync($"ConfigMap {name}", async token =>
-                maps.Add(
-                    await store.Cluster.Api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, token)
-                        ?? throw new IOException("It does not exist.")
-                )
-            );
-    }
-
-    private async Task<(HelmRevision? Newest, ReleaseObject[] Objects)> ReadReleaseAsync()
-    {
-        if (target.Workload.Release is not { } name)
-        {
-            return (null, []);
-        }
-
-        HelmRevision? newest = null;
-        HelmRevision? earlier = null;
-        await store.TryPartAsync("Helm release", async token =>
-        {
-            var index = await ReleaseIndex.ListAsync(store.Cluster.Api, namespaceName, name, token);
-            ReleaseRevision[] revisions = [.. index[name]];
-            newest = await FindAsync(revisions.FirstOrDefault(), token)
-                ?? throw new IOException("The release has no Secret.");
-
-            // An upgrade starts from the deployed revision, or else from the last one.
-            ReleaseRevision? start = Array.Find(revisions, static item => item.IsDeployed)
-                ?? revisions.ElementAtOrDefault(1);
-            earlier = start == revisions[0] ? null : await FindAsync(start, token);
-        });
-        var reader = new ReleaseObjectReader(store.Cluster, namespaceName);
-        return (newest, newest is null ? [] : await reader.ReadAsync(newest, earlier, store.StopToken));
-
-        async Task<HelmRevision?> FindAsync(ReleaseRevision? revision, CancellationToken token) =>
-            revision is null
-                ? null
-                : await HelmRevision.FindAsync(store.Cluster.Api, namespaceName, revision.Secret, token);
-    }
+    private Task<JsonElement> ReadConfigMapAsync(string name) =>
+        store.ReadPartAsync($"ConfigMap {name}", async token =>
+            await store.FindObjectAsync(KubernetesResource.ConfigMaps, namespaceName, name, token)
+            ?? throw new IOException("It does not exist.")
+        );
 }

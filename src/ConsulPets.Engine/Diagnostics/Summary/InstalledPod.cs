@@ -34,6 +34,9 @@ internal sealed partial class InstalledPod
 
     public HashSet<string> ConsulContainerNames => [.. ConsulContainers.Select(static item => item.Text("name"))];
 
+    public TemplateReferences References =>
+        new(JsonSerializer.SerializeToElement(new { spec = new { template = Json } }));
+
     public static InstalledPod FromServer(JsonElement json, DateTimeOffset now) =>
         new(json, ConsulContainer.Find(json.GetProperty("spec")).Text("name"), now);
 

@@ -9,11 +9,11 @@ internal static class LogFacts
     public static string NameWorkload(WorkloadId id, string namespaceName) =>
         id.Namespace == namespaceName ? $"{id.Kind} {id.Name}" : $"{id.Kind} {id.Namespace}/{id.Name}";
 
-    public static IEnumerable<Fact> Describe(IEnumerable<ComponentLog> logs, string namespaceName, DateTimeOffset now)
+    public static IEnumerable<Fact> Describe(IEnumerable<ComponentLog> logs, WorkloadId servers, DateTimeOffset now)
     {
         foreach (var group in logs.GroupBy(static log => (log.Pod.State.Owner, Container: log.Container.Text("name"))))
         {
-            string workload = NameWorkload(group.Key.Owner, namespaceName);
+            string workload = NameWorkload(group.Key.Owner, servers.Namespace);
             PodFacts[] banners =
             [
                 .. group
@@ -33,6 +33,7 @@ internal static class LogFacts
             }
 
             ContainerLines[] contents = [.. group.Select(static log => log.Content)];
+            contents = group.Key.Owner == servers ? OwnRequests.RemoveErrors(contents) : contents;
             foreach ((string line, FactPriority priority) in LogDigest.FindErrors(contents, now))
             {
                 yield return new Fact(PageSection.Logs, $"{workload}, container {group.Key.Container}", line, priority);

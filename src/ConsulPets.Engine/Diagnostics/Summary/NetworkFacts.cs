@@ -7,8 +7,7 @@ namespace ConsulPets.Engine.Diagnostics;
 internal static class NetworkFacts
 {
     public static bool Selects(JsonElement service, IReadOnlyDictionary<string, string> podLabels) =>
-        service.Map("spec", "selector") is { Count: > 0 } selector
-        && selector.All(label => podLabels.GetValueOrDefault(label.Key) == label.Value);
+        service.Map("spec", "selector") is { Count: > 0 } selector && ServiceLister.Matches(selector, podLabels);
 
     public static LabelSelector GetPodSelector(JsonElement policy) =>
         PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default);
@@ -18,7 +17,7 @@ internal static class NetworkFacts
         int podCount = pods.Count(pod =>
             pod.State.Namespace == service.Namespace() && Selects(service, pod.Json.Labels())
         );
-        string? selector = podCount == 0 ? $" with {FormatLabels(service.Map("spec", "selector"))}" : null;
+        string? selector = podCount == 0 ? $" with {new LabelSelector(service.Map("spec", "selector"), [])}" : null;
         string?[] parts =
         [
             service.Text("spec", "clusterIP") == "None" ? "headless" : service.Text("spec", "clusterIP"),
@@ -67,19 +66,8 @@ internal static class NetworkFacts
         return peer.TextOrNull("ipBlock", "cidr") ?? $"{namespaces}{pods}";
     }
 
-    private static string FormatSelector(JsonElement selector)
-    {
-        IEnumerable<string> expressions = selector
-            .Items("matchExpressions")
-            .Select(static rule =>
-                $"{rule.Text("key")}:{rule.Text("operator")}[{string.Join(',', rule.Texts("values"))}]"
-            );
-        string[] parts = [FormatLabels(selector.Map("matchLabels")), .. expressions];
-        return string.Join(',', parts.Where(static part => part.Length > 0).DefaultIfEmpty("all"));
-    }
-
-    private static string FormatLabels(Dictionary<string, string> labels) =>
-        string.Join(',', labels.Select(static label => $"{label.Key}={label.Value}"));
+    private static string FormatSelector(JsonElement json) =>
+        PlacementReader.ParseSelector(json) is { IsEmpty: false } selector ? $"{selector}" : "all";
 
     private static string FormatPort(JsonElement port)
     {

@@ -80,15 +80,11 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     private IEnumerable<string> ReadPlacement()
     {
         const string Required = "requiredDuringSchedulingIgnoredDuringExecution";
-        IEnumerable<string> nodeRules = spec.Items("affinity", "nodeAffinity", Required, "nodeSelectorTerms")
-            .SelectMany(static term => term.Items("matchExpressions"))
-            .Select(static rule =>
-                $"{rule.Text("key")}:{rule.Text("operator")}({string.Join(',', rule.Texts("values"))})"
-            );
+        ObservedPlacement placement = PlacementReader.ParseTemplate(pod.Json);
         return
         [
-            .. spec.Map("nodeSelector").Select(static label => $"{label.Key}={label.Value}"),
-            .. nodeRules,
+            .. placement.NodeSelector.Select(static label => $"{label.Key}={label.Value}"),
+            .. placement.NodeAffinity.Select(static term => $"{term}"),
             .. spec.Items("affinity", "podAntiAffinity", Required)
                 .Select(static rule => $"antiAffinity={rule.Text("topologyKey")}"),
             .. spec.Items("topologySpreadConstraints")
@@ -147,6 +143,12 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
             string text = DescribeProbe(container.Find($"{probe}Probe") ?? default, pod.IsConsul(container));
             yield return new PodFact($"{name} {probe} probe", text, IsDetail: status.IsReady && probe != "readiness");
         }
+
+        IEnumerable<Setting> calledPorts =
+            from variable in container.Items("env")
+            where pod.IsConsul(container) && variable.Text("name") is "CONSUL_GRPC_PORT" or "CONSUL_HTTP_PORT"
+            select new Setting(variable.Text("name"), variable.TextOrNull("value"));
+        yield return new PodFact($"{name} calls", string.Join(' ', calledPorts));
 
         IEnumerable<string> variables = container.Items("env").Select(static variable => variable.Text("name"));
         yield return new PodFact($"{name} variables", string.Join(' ', variables), IsDetail: true);

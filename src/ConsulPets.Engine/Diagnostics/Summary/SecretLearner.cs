@@ -27,13 +27,11 @@ internal sealed class SecretLearner(EvidenceStore store, SecretFilter filter)
 
         // During an update, Pods refer to other objects than the template.
         var detector = new ComponentDetector(set);
-        IEnumerable<JsonElement> templates = pods.Where(pod =>
-                pod.State.Owner == installation.Servers || detector.IsInRelease(pod.Json)
+        IEnumerable<string> names = pods.Where(pod =>
+                pod.State.Owner == installation.Workloads[0].Id || detector.IsInRelease(pod.Json)
             )
-            .Select(static pod => JsonSerializer.SerializeToElement(new { spec = new { template = pod.Json } }))
-            .Append(installation.Workloads[0].Json);
-        IEnumerable<string> names = templates
-            .SelectMany(static template => new TemplateReferences(template).Secrets)
+            .SelectMany(static pod => pod.References.Secrets)
+            .Concat(new TemplateReferences(installation.Workloads[0].Json).Secrets)
             .Append(set.Credentials.Token?.Name)
             .OfType<string>();
         string[][] secrets = await Task.WhenAll(names.Distinct().Select(name => ReadSecretAsync(set.Namespace, name)));
@@ -61,24 +59,10 @@ internal sealed class SecretLearner(EvidenceStore store, SecretFilter filter)
     // The Secret of a ServiceAccount also contains the name of the namespace.
     private async Task<string[]> ReadSecretAsync(string namespaceName, string name)
     {
-        try
-        {
-            JsonElement secret = await store.Cluster.Api.FindAsync(
-                KubernetesResource.Secrets,
-                namespaceName,
-                name,
-                store.StopToken
-            ) ?? default;
-            IEnumerable<string> entries = secret.Map("data").Keys.Where(static entry => entry != "namespace");
-            return [.. entries.Select(entry => SecretData.FindEntry(secret, entry) ?? string.Empty)];
-        }
-        catch (ConsulPetsException exception)
-        {
-            store.Cluster.OnVerbose?.Invoke(
-                $"Cannot read the Secret '{name}', so its values are hidden only where their names or "
-                    + $"formats show that they are secret. {exception.Message}"
-            );
-            return [];
-        }
+        JsonElement secret = await store.ReadPartAsync("Secrets (to hide their values)", token =>
+            store.FindObjectAsync(KubernetesResource.Secrets, namespaceName, name, token)
+        ) ?? default;
+        IEnumerable<string> entries = secret.Map("data").Keys.Where(static entry => entry != "namespace");
+        return [.. entries.Select(entry => SecretData.FindEntry(secret, entry) ?? string.Empty)];
     }
 }

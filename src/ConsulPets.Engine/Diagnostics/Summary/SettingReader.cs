@@ -9,12 +9,14 @@ internal static partial class SettingReader
 {
     private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
-    public static IEnumerable<Setting> Read(string path, JsonElement value) =>
+    /// <param name="defaults">A value that equals its default is left out. A list counts as one value.</param>
+    public static IEnumerable<Setting> Read(string path, JsonElement value, JsonElement defaults = default) =>
         value.ValueKind switch
         {
             JsonValueKind.Object => value
                 .EnumerateObject()
-                .SelectMany(field => Read(Join(path, field.Name), field.Value)),
+                .SelectMany(field => Read(Join(path, field.Name), field.Value, defaults.Find(field.Name) ?? default)),
+            _ when value.ValueKind == defaults.ValueKind && $"{value}" == $"{defaults}" => [],
             JsonValueKind.Array => value.EnumerateArray().SelectMany((item, index) => ReadItem(path, item, index)),
             JsonValueKind.String => ReadText(path, value.GetString()!),
             JsonValueKind.Undefined => [],

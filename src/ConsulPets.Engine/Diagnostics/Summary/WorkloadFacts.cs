@@ -9,7 +9,8 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
 {
     public IEnumerable<Fact> Describe(InstalledWorkload workload)
     {
-        string notes = string.Join(", ", FindNotes(workload));
+        var status = new ObjectStatus(workload.Id.Kind, workload.Json);
+        string notes = string.Join(", ", FindNotes(workload).Union(status.Reasons).Except([string.Empty]));
         string name = LogFacts.NameWorkload(workload.Id, target.Servers.Namespace);
         string subject = notes.Length == 0 ? name : $"{name} ({notes})";
         PodFacts[] pods = [.. workload.Pods.Select(static pod => pod.Facts)];
@@ -25,9 +26,9 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
             return PodFacts.Describe(PageSection.Workloads, subject, [template]);
         }
 
-        JsonElement status = workload.Json.Find("status") ?? default;
-        int updatedPods = status.Count("updatedReplicas") + status.Count("updatedNumberScheduled");
-        int countedPods = status.Count("replicas") + status.Count("currentNumberScheduled");
+        JsonElement counts = workload.Json.Find("status") ?? default;
+        int updatedPods = counts.Count("updatedReplicas") + counts.Count("updatedNumberScheduled");
+        int countedPods = counts.Count("replicas") + counts.Count("currentNumberScheduled");
         if (updatedPods >= countedPods)
         {
             return podFacts;
@@ -95,18 +96,5 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
         {
             yield return $"partition={partition}";
         }
-
-        foreach (JsonElement condition in json.Items("status", "conditions").Where(IsFailure))
-        {
-            yield return condition.Text("reason");
-        }
     }
-
-    private static bool IsFailure(JsonElement condition) =>
-        condition.Text("type") switch
-        {
-            "Failed" or "ReplicaFailure" => condition.Text("status") == "True",
-            "Progressing" => condition.Text("status") == "False",
-            _ => false,
-        };
 }

@@ -53,11 +53,7 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
                 break;
             }
 
-            // Consul logs the module's own test writes and requests for certificates if they fail.
-            bool isAboutProbe =
-                line.Text.Contains(WriteProbeResult.Key, StringComparison.Ordinal)
-                || line.Text.Contains(SigningAttempt.ServicePrefix, StringComparison.Ordinal);
-            if (line.Level >= ConsulLogLevel.Warning && !isAboutProbe)
+            if (line.Level >= ConsulLogLevel.Warning && !OwnRequests.IsAboutProbe(line.Text))
             {
                 lines.Add(line);
             }

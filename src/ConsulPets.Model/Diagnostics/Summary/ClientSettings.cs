@@ -6,6 +6,13 @@ internal static class ClientSettings
     // The name in a configuration file, and the names in /v1/agent/self, from the newest version to the oldest.
     private static readonly (string Group, string Name, string[] Keys)[] Rows =
     [
+        ("Ports", "http", ["HTTPPort"]),
+        ("Ports", "https", ["HTTPSPort"]),
+        ("Ports", "grpc", ["GRPCPort"]),
+        ("Ports", "grpc_tls", ["GRPCTLSPort"]),
+        ("Ports", "dns", ["DNSPort"]),
+        ("Ports", "server", ["ServerPort"]),
+        ("Ports", "serf_lan", ["SerfPortLAN"]),
         ("DNS", "domain", ["DNSDomain"]),
         ("DNS", "alt_domain", ["DNSAltDomain"]),
         ("DNS", "recursors", ["DNSRecursors"]),
@@ -31,6 +38,8 @@ internal static class ClientSettings
         ("Access", "primary_datacenter", ["PrimaryDatacenter"]),
     ];
 
+    public static bool HasAcls(ObservedServer server) => server.Settings.GetValueOrDefault("ACLsEnabled") == "true";
+
     /// <summary>Returns one entry for equal servers. An empty setting is shown, because it can be the cause.</summary>
     public static IEnumerable<Fact> Describe(IEnumerable<ObservedServer> servers)
     {
@@ -44,7 +53,20 @@ internal static class ClientSettings
                 [.. groups.Select(CreateFact), new("service_ttl", FormatServiceTtls(server))]
             ),
         ];
-        return PodFacts.Describe(PageSection.EffectiveSettings, "Servers", facts);
+        return facts.Length == 0
+            ? [Fact.Unread("Settings in effect", "No server has reported them. The token needs agent:read.")]
+            : PodFacts.Describe(PageSection.EffectiveSettings, "Servers", facts);
+    }
+
+    public static IEnumerable<Fact> Describe(IEnumerable<ObservedCertificate> certificates)
+    {
+        PodFacts[] facts =
+        [
+            .. from certificate in certificates
+            let chain = new PodFact("chain", string.Join(", ", certificate.Chain))
+            select new PodFacts(certificate.Owner, [chain, new("names", string.Join(' ', certificate.Names))]),
+        ];
+        return PodFacts.Describe(PageSection.EffectiveSettings, "Certificates", facts);
     }
 
     private static PodFact CreateFact(IGrouping<string, string?> group) =>

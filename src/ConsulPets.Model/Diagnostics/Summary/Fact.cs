@@ -9,6 +9,7 @@ internal enum PageSection
     Values,
     Settings,
     EffectiveSettings,
+    Anonymous,
     Workloads,
     Objects,
     Network,

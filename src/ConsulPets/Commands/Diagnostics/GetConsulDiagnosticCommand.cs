@@ -21,11 +21,8 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         Resolver.CheckInput(PetSet);
-        ClusterConnection cluster = await OpenAsync();
-        EvidenceStore store = DiagnosticSummary.CreateStore(
-            WithProgress(cluster, "Reading the facts about Consul"),
-            StopToken
-        );
+        ClusterConnection cluster = WithProgress(await OpenAsync(), "Reading the facts about Consul");
+        var store = new EvidenceStore(cluster, defaultTimeout: null, StopToken);
         DiagnosticTarget target = await FindTargetAsync(store);
         NamedPod? pod = Pod is null ? null : new ServiceArgument(Pod, "-Pod").ParsePod(target.Servers.Namespace);
 
@@ -53,12 +50,8 @@ public sealed class GetConsulDiagnosticCommand : OnePetSetCmdlet
             PetSetReference? reference = Resolver.DefaultToSession(PetSet);
             string namespaceName = Resolver.ResolveNamespace(cluster, reference);
             string? name = reference?.Name;
-            DiagnosticTarget? target = await DiagnosticTarget.FindUnmanagedAsync(
-                cluster,
-                namespaceName,
-                name,
-                StopToken
-            ) ?? await new ReleaseFinder(cluster, namespaceName).FindAsync(name, StopToken);
+            DiagnosticTarget? target = await DiagnosticTarget.FindUnmanagedAsync(store, namespaceName, name)
+                ?? await new ReleaseFinder(store, namespaceName).FindAsync(name);
             if (target is not null)
             {
                 return target;

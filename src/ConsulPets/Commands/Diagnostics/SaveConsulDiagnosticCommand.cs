@@ -34,10 +34,8 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         string action = $"Save the state and the logs of {set.FullName} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
-            EvidenceStore store = DiagnosticSummary.CreateStore(
-                WithProgress(cluster, $"Saving the state of {set.FullName}"),
-                StopToken
-            );
+            cluster = WithProgress(cluster, $"Saving the state of {set.FullName}");
+            var store = new EvidenceStore(cluster, defaultTimeout: null, StopToken);
             var saver = new DiagnosticSaver(store, set, new SecretFilter());
             ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, Resolver.FindToken());
             if (diagnostic.Missing.Length > 0)
