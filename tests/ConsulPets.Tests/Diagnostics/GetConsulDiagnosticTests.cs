@@ -118,9 +118,16 @@ public sealed class GetConsulDiagnosticTests : FakeShellTest
         foreach (string name in (string[])["pool-0", "pool-1", "pool-2"])
         {
             AddPod(name, $$"""{ "name": "main", {{Agent}} }""");
-            Set.Cluster.Change("default", "pods", name, static pod =>
-                pod["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{ "kind": "DaemonSet", "name": "pool" }]""")
-            );
+            Set.Cluster.Change("default", "pods", name, pod =>
+            {
+                pod["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{ "kind": "DaemonSet", "name": "pool" }]""");
+                pod["spec"]!["affinity"] = JsonNode.Parse(
+                    $$"""
+                    { "nodeAffinity": { "requiredDuringSchedulingIgnoredDuringExecution": { "nodeSelectorTerms": [
+                      { "matchFields": [{ "key": "metadata.name", "operator": "In", "values": ["{{name}}"] }] }] } } }
+                    """
+                );
+            });
         }
 
         Assert.Contains("Logs of 2 Pods of pool: ", ReadPage("consul"), StringComparison.Ordinal);

@@ -81,10 +81,13 @@ internal sealed partial class PodFactReader(InstalledPod pod, DateTimeOffset now
     {
         const string Required = "requiredDuringSchedulingIgnoredDuringExecution";
         ObservedPlacement placement = PlacementReader.ParseTemplate(pod.Json);
+
+        // A DaemonSet ties each Pod to its node by name, which is no difference.
+        var nodeRules = placement.NodeAffinity.SelectMany(static term => term.Requirements);
         return
         [
             .. placement.NodeSelector.Select(static label => $"{label.Key}={label.Value}"),
-            .. placement.NodeAffinity.Select(static term => $"{term}"),
+            .. nodeRules.Where(static rule => rule.Key != "metadata.name").Select(static rule => $"{rule}"),
             .. spec.Items("affinity", "podAntiAffinity", Required)
                 .Select(static rule => $"antiAffinity={rule.Text("topologyKey")}"),
             .. spec.Items("topologySpreadConstraints")
