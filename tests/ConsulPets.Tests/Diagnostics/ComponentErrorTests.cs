@@ -80,6 +80,12 @@ public sealed class ComponentErrorTests : FakeShellTest
     [Theory]
     [InlineData(Sync, $"{Time} [WARN]  sink: error registering service: service-name=a err=\"Invalid name\"")]
     [InlineData(Injector, $"{Time}\tERROR\tReconciler error\t{{\"name\": \"web\", \"error\": \"no port\"}}{Stack}")]
+    [InlineData(
+        Injector,
+        $"{Time}\tERROR\thandler.connect\tchecking unsupported cases\t{{\"error\": \"ports\"}}{Stack}"
+    )]
+    [InlineData(Injector, """{"level":"error","logger":"handler.connect","msg":"malformed upstream","error":"a"}""")]
+    [InlineData(Injector, $"{Time}\tERROR\tcontroller.endpoints\tannotation unable to be applied\t{{}}{Stack}")]
     [InlineData(Injector, "2026/01/01 00:00:00 http: TLS handshake error from 10.0.0.1:4000: EOF")]
     [InlineData(Client, $"{Time} [ERROR] agent.client: RPC failed to server: method=KVS.Get error=\"ACL not found\"")]
     [InlineData(Client, $"{Time} [ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"too large\"")]

@@ -134,6 +134,8 @@ internal static class LineMeanings
         ("tls: (bad|expired|unknown) certificate|dial tcp", Harm),
         // The line names the object of an application.
         ("""[ "](name|key|id|pod|svc|svcName|svcID|service|service-name|service-id|serviceName)(=|":)""", Note),
+        // The webhook and this step of the injector work on one Pod, without naming it.
+        (@"^handler\.connect|annotation unable to be applied", Note),
         // Catalog sync logs each error that it retries as a warning.
         (" err(or)?=", Harm),
     ];
