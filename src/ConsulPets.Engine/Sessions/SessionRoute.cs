@@ -34,7 +34,7 @@ internal sealed class SessionRoute(
 
     public WithheldToken? FindWithheldToken(ObservedWorkload workload)
     {
-        if (token is not null || FindSession(workload) is not null || !ConsulAddress.HasTokenInEnvironment)
+        if ((token ?? FindSession(workload)?.Request.Token) is not null || !ConsulAddress.HasTokenInEnvironment)
         {
             return null;
         }

@@ -31,6 +31,9 @@ public sealed class ForeignSecretsScenario
             $env:CONSUL_HTTP_ADDR = 'consul.example:8500'
             Set-ConsulKey a 1 -PetSet prod -WhatIf
             "other address: $(Show-Error { Set-ConsulKey a 1 -PetSet prod })"
+            $null = Connect-ConsulPetSet prod
+            Set-ConsulKey a 2 -PetSet prod -WhatIf
+            "end of the session: $(Disconnect-ConsulPetSet -All)"
 
             $null = Save-ConsulSnapshot prod -Path prod.snap
             Set-ConsulKey a 2 -PetSet prod
@@ -45,6 +48,7 @@ public sealed class ForeignSecretsScenario
         Assert.Contains("unknown token: ConsulPermissionDenied", output, StringComparison.Ordinal);
         Assert.Contains("exported: []", output, StringComparison.Ordinal);
         Assert.Matches("(?s)What if:.*management\\s+token.*other address: ok", output);
+        Assert.Matches("(?s)other address: ok.*What if:.*management\\s+token.*end of the session", output);
         Assert.Matches("(?s)key: ok.*copy: SnapshotNeedsAcls.*keys: 0.*own: ok.*allowed: ok", output);
         Assert.Contains("here: prod.snap, saved: 3", output, StringComparison.Ordinal);
     }
