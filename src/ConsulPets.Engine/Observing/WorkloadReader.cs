@@ -109,6 +109,7 @@ internal static class WorkloadReader
             IncompleteRevisions = workload
                 .Text("metadata", "annotations", ObservedWorkload.IncompleteAnnotation)
                 .Split(',', StringSplitOptions.RemoveEmptyEntries),
+            IsGuardRemoved = workload.Annotations().ContainsKey(ObservedWorkload.GuardRemovedAnnotation),
             Deleting = workload.IsDeleting(),
         };
     }

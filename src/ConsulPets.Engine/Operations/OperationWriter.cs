@@ -357,6 +357,16 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
                 incompleteRevisions.Count == 0 ? null : string.Join(',', incompleteRevisions);
         }
 
+        if (step.Kind == OperationStepKind.WriteTemplate)
+        {
+            bool hasGuard = template!.Template.Annotations().ContainsKey(ServerStart.Annotation);
+            bool removesGuard = workload.HasStartGuard && !hasGuard && step.State?.Kind == OperationKind.Update;
+            if (removesGuard || (hasGuard && workload.IsGuardRemoved))
+            {
+                patch["metadata"]!["annotations"]![ObservedWorkload.GuardRemovedAnnotation] = hasGuard ? null : "true";
+            }
+        }
+
         // The operation's state now records the update strategy from before the pause.
         if (observation.PartitionBeforePause is not null && step.State?.TemplateHash is not null)
         {

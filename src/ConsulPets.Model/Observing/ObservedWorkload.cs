@@ -6,6 +6,9 @@ internal sealed record ObservedWorkload
     /// <summary>The annotation with <see cref="IncompleteRevisions"/>.</summary>
     public const string IncompleteAnnotation = "consulpets.io/incomplete-revisions";
 
+    /// <summary>The annotation with <see cref="IsGuardRemoved"/>.</summary>
+    public const string GuardRemovedAnnotation = "consulpets.io/guard-removed";
+
     public required string Name { get; init; }
 
     public required string Namespace { get; init; }
@@ -192,6 +195,9 @@ internal sealed record ObservedWorkload
 
     /// <summary>The names of the revisions that a command has replaced before their rollout was complete.</summary>
     public IReadOnlyList<string> IncompleteRevisions { get; init; } = [];
+
+    /// <summary>Whether an update has removed the start guard. Version 0.11 did not record that.</summary>
+    public bool IsGuardRemoved { get; init; }
 
     public bool Deleting { get; init; }
 

@@ -33,6 +33,21 @@ public sealed class HelmGuardScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Guard_that_was_removed_during_an_incomplete_update_stays_removed(ClusterKind cluster)
+    {
+        const string Update = $"Update-ConsulPetSet {HelmRelease.Set} @kube -ReplacePods";
+        using var ns = new TestNamespace(cluster, "unwanted");
+        using Shell shell = ns.OperatorShell();
+        new HelmRelease(ns, isSecured: false).Install(shell);
+        shell.Ok($"{Update} -Label @{{ run = 'first' }} -Canary");
+
+        shell.Ok($"{Update} -Label @{{ run = 'first' }} -StartGuard:$false");
+
+        string plan = shell.Show($"{Update} -Label @{{ run = 'second' }} -WhatIf");
+        Assert.DoesNotContain("get the start guard", plan, StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Helm_upgrade_that_replaces_all_Pods_adds_the_guard_and_its_rollback_keeps_it(ClusterKind cluster)
     {
         const string Update = $"{TestRelease.Update} -Set @{{ 'server.affinity' = $false }}";

@@ -47,6 +47,7 @@ internal static class SetFacts
         "image",
         "data-identity",
         "incomplete-revisions",
+        "guard-removed",
         "protection",
         "token-secret",
         "upgrade-snapshot",

@@ -23,6 +23,7 @@ internal static class ObjectNormalizer
         UpgradeSnapshot.AnnotationName,
         PausedRollout.AnnotationName,
         ObservedWorkload.IncompleteAnnotation,
+        ObservedWorkload.GuardRemovedAnnotation,
         ProtectionGoal.AnnotationName,
         UnfinishedOperation.RepairAnnotation,
         UnfinishedOperation.GuardedRepairAnnotation,

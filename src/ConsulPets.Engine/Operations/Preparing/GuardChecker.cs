@@ -6,9 +6,14 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Finds out whether servers can get a start guard that the user has not asked for.</summary>
 internal sealed class GuardChecker(ClusterConnection cluster)
 {
-    /// <summary>Returns whether a set without the guard had it before, except in an update that has failed.</summary>
+    /// <summary>Returns whether the user has removed the guard, or has rolled back a complete update with it.</summary>
     public async Task<bool> WasRemovedAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
+        if (workload.IsGuardRemoved)
+        {
+            return true;
+        }
+
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
             workload,
             cancellationToken
