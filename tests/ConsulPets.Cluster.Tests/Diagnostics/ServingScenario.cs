@@ -7,6 +7,31 @@ public sealed class ServingScenario
 {
     private const string OtherToken = "11111111-2222-3333-4444-555555555555";
 
+    // hashicorp/consul#3997
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.15")]
+    public void Failed_snapshot_is_a_warning_until_a_later_one_succeeds(ClusterKind cluster)
+    {
+        const string Folder = "/consul/data/missing";
+        using var ns = new TestNamespace(cluster, "nosnapshot");
+        using Shell shell = ns.OperatorShell();
+        shell.Bootstrap("consul", "-Replicas 1");
+        var kubectl = new Kubectl(ns);
+        kubectl.Run($"set env statefulset/consul TMPDIR={Folder}");
+        kubectl.Run("rollout status statefulset/consul");
+        shell.WaitUntilStable();
+        string save = $"Save-ConsulSnapshot consul '{ns.Folder}' @kube";
+
+        Assert.NotEmpty(shell.Run(save).Errors);
+        Assert.Matches($"snapshot has failed.*{Folder}", shell.WaitForCheck("Serving", "Warning").Text("Detail"));
+
+        // Consul also logs its part of the failed request as complete, which the check must tell from a later success.
+        DateTimeOffset failure = DateTimeOffset.UtcNow;
+        ns.Api.Run("consul-0", "mkdir", Folder);
+        Wait.Until(() => DateTimeOffset.UtcNow - failure > TimeSpan.FromSeconds(3), "the failure does not age");
+        shell.Ok(save);
+        shell.WaitForCheck("Serving", "Passed");
+    }
+
     // hashicorp/consul-k8s#1030, hashicorp/consul#7996
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]

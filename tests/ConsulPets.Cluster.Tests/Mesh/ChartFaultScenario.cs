@@ -1,5 +1,8 @@
 using System.Management.Automation;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
@@ -10,6 +13,7 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
     private const string TestSet = "Test-ConsulPetSet consul-server";
     private const string TestDeep = $"{TestSet} -Deep";
     private const string Acls = "--set=global.acls.manageSystemACLs=true";
+    private const string Clients = "--set=client.enabled=true";
     private const string NoTransparentProxy = "--set=connectInject.transparentProxy.defaultEnabled=false";
 
     // hashicorp/consul-k8s#1295
@@ -223,6 +227,52 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         steps.WaitForCure("Test-ConsulService api");
     }
 
+    // hashicorp/consul-k8s#4238
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Ready_catalog_sync_that_lacks_a_permission_is_named(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "sync");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        var kubectl = new Kubectl(ns);
+        chart.InstallRelease("--set=connectInject.enabled=false", CatalogSync(chart));
+
+        string role = kubectl.Run("get clusterrole consul-sync-catalog -o json");
+        kubectl.Run("replace -f -", role.Replace("endpointslices", "endpoints", StringComparison.Ordinal));
+        kubectl.Run("delete pod -l component=sync-catalog");
+
+        steps.WaitForFirst(TestSet, "^Components: Warning: .*sync-catalog is ready, but keeps failing.*endpointslices");
+    }
+
+    // hashicorp/consul-k8s#4052
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
+    public void Auth_method_with_the_wrong_CA_is_not_blamed_on_the_client(ClusterKind cluster)
+    {
+        const string Method = "acl/auth-method/consul-k8s-component-auth-method consul-server";
+        using var ns = new TestNamespace(cluster, "wrong-ca");
+        using var chart = new ChartMesh(ns, output);
+        var steps = new FindingSteps(ns, chart.Shell, output);
+        var kubectl = new Kubectl(ns);
+        chart.InstallRelease(Acls, Clients);
+        kubectl.Run("rollout status daemonset");
+        using var key = ECDsa.Create();
+        var request = new CertificateRequest("CN=unrelated", key, HashAlgorithmName.SHA256);
+        using X509Certificate2 ca = request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+        chart.Shell.Set("ca", ca.ExportCertificatePem());
+
+        chart.Shell.Ok(
+            $"$method = Invoke-ConsulApi {Method}; $method.Config.CACert = $ca; "
+                + $"Invoke-ConsulApi {Method} -Method Put -Body $method"
+        );
+        kubectl.Run("delete pod -l component=client");
+
+        const string Cause = "^Serving: Warning: .*The server rejects the certificate of an address that it calls";
+        IReadOnlyList<PSObject> checks = steps.WaitFor(TestSet, static results =>
+            results.Any(static check => Regex.IsMatch($"{check}", Cause))
+        );
+        Assert.DoesNotMatch("Give (it|the client) the", string.Join('\n', checks));
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsChart = true, NeedsConsul = "1.22")]
     public void Readiness_gate_that_is_never_satisfied_is_named(ClusterKind cluster)
     {
@@ -249,6 +299,8 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
         chart.InstallRelease(
             NoTransparentProxy,
             Acls,
+            Clients,
+            CatalogSync(chart),
             "--set=server.replicas=3,connectInject.disruptionBudget.enabled=false"
         );
         chart.StartApplications();
@@ -297,4 +349,7 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
             }
         }
     }
+
+    private static string CatalogSync(ChartMesh chart) =>
+        $"--set=syncCatalog.enabled=true,syncCatalog.toK8S=false,syncCatalog.k8sAllowNamespaces={{{chart.Apps}}}";
 }

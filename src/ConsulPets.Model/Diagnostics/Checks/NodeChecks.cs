@@ -121,7 +121,10 @@ internal static class NodeChecks
         }
 
         Suggestion? fix = subject.HasFailedPod ? null : new Suggestion.Restart([names[^1]]);
-        return CheckVerdict.Warning($"{detail} {freeNode.Name} has no server.", fix, names);
+        string? limit = busiestNode.Last().DataClaim is null
+            ? null
+            : " A restart moves no server whose volume is tied to its node.";
+        return CheckVerdict.Warning($"{detail} {freeNode.Name} has no server.{limit}", fix, names);
     }
 
     // The command is a preview, because only the user knows whether an autoscaler exists and the volumes can move.
