@@ -129,12 +129,12 @@ internal sealed class ServerPlanner(
         CancellationToken cancellationToken
     )
     {
-        if (target.RollbackTo is not null || workload.HasStartGuard || StartGuardRules.RunsScripts(files.Settings))
+        if (workload.HasStartGuard || StartGuardRules.RunsScripts(files.Settings))
         {
             return false;
         }
 
-        return StartGuardRules.NeedsGuard(view)
+        return StartGuardRules.NeedsGuard(view, isRollback: target.RollbackTo is not null)
             && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 

@@ -44,6 +44,11 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
         // A warning can end the script, so it follows the release of the Lease.
         Warn(cluster.OnWarning, [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)]);
         reconnector.Report();
+        if (rollout.SuspendsAfterward)
+        {
+            await SuspendAsync(rollout.Workload, timeout, cancellationToken);
+        }
+
         return loop.Decision!.PausedAfter;
 
         async Task ChangeAsync(CancellationToken leaseToken)
@@ -86,6 +91,23 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
             {
                 await reconnector.RunAsync(leaseToken);
             }
+        }
+    }
+
+    private async Task SuspendAsync(ObservedWorkload set, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        ReadAhead.DiscardPrefetchedResponses();
+        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(set.Namespace, set.Name, cancellationToken);
+
+        // If the image cannot run the guard, the suspension has run instead of the update.
+        if (workload.Replicas > 0)
+        {
+            var request = new OperationRequest { Kind = OperationKind.Suspend };
+            await RunAsync(
+                await preparer.PrepareAsync(workload, request, null, cancellationToken),
+                timeout,
+                cancellationToken
+            );
         }
     }
 

@@ -195,6 +195,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     public async Task<PreparedTemplate> PrepareUndoAsync(
         ObservedWorkload workload,
         long? revision,
+        bool addsGuard,
         CancellationToken cancellationToken
     )
     {
@@ -244,6 +245,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             await GetConfigMapAsync(workload, name, cancellationToken);
         }
 
+        if (addsGuard)
+        {
+            StartGuard.Enforce(previousTemplate);
+        }
+
         // If a webhook changes the previous template, no Pod has the result yet.
         PreparedTemplate preparedTemplate = await DryRunAsync(
             workload,
@@ -261,7 +267,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
         return preparedTemplate with
         {
-            PodRevision = isUnchanged ? targetRevision.PodRevision : null,
+            PodRevision = isUnchanged && !addsGuard ? targetRevision.PodRevision : null,
             Revision = targetRevision.Number,
         };
     }

@@ -13,21 +13,22 @@ internal static class StartGuardRules
         FindPlanOfNewRollout(view) is { } plan && plan.NewPods.Count == view.Workload.Replicas;
 
     /// <summary>
-    /// Returns whether an update or a restart should add the guard to servers whose version can drop writes, if their
-    /// image can run it. An only server gets a new Pod for that, because the snapshot before a restart without the
-    /// guard would make an earlier loss permanent.
+    /// Returns whether an operation should add the guard to servers whose version can drop writes, if their image can
+    /// run it. An only server gets a new Pod for that, because the snapshot before a stop without the guard would make
+    /// an earlier loss permanent.
     /// </summary>
-    public static bool NeedsGuard(OperationView view)
+    /// <param name="isRollback">A rollback restores its template unchanged, unless that risks such a loss.</param>
+    public static bool NeedsGuard(OperationView view, bool isRollback)
     {
         bool isBitnami = ImageReference.Parse(view.Operation.Image ?? view.Workload.Image).IsBitnami;
-        if (isBitnami || view.Observation.DataComparison is null)
+        if (isBitnami || view.Observation.DataComparison is null || (isRollback && !CanLoseEarlierWrites(view)))
         {
             return false;
         }
 
-        if (view.Operation.Kind == OperationKind.Restart)
+        if (view.Operation.Kind is OperationKind.Restart or OperationKind.Suspend)
         {
-            // An update would also complete another rollout, which a restart refuses.
+            // An update would also complete another rollout, which these operations refuse.
             bool isSettled =
                 view.Observation.State is null
                 && view.Pods.All(pod => PetSetHealth.IsUpToDate(view.Workload, pod) is true);
@@ -123,7 +124,7 @@ internal static class StartGuardRules
     {
         const string Fallback = "Unless a Pod shows that the image runs the guard, the command continues without it.";
         return CanLoseEarlierWrites(viewWithoutGuard)
-            ? $"{Fallback} The server then takes a snapshot, which makes dropped writes permanent, and restarts."
+            ? $"{Fallback} The server then takes a snapshot, which makes dropped writes permanent."
             : Fallback;
     }
 

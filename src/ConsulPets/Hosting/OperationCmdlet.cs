@@ -62,6 +62,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         var source = new SetSource(cluster, workload);
         bool changesSize = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume;
         int? size = changesSize ? ResizeGoal.Find(rollout.View)?.TargetSize : null;
+        size = rollout.SuspendsAfterward ? 0 : size;
         SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
         bool hasPreparation = rollout.Template is { HasPreparation: true };
         if (rollout.FirstDecision.Kind == OperationDecisionKind.Done && !hasPreparation)
@@ -80,6 +81,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         if (rollout.WithoutGuard is { } fallback)
         {
             AddPlanNote(StartGuardRules.DescribeFallback(fallback.View));
+            risks = rollout.SuspendsAfterward ? [.. risks.Union(fallback.Findings.Risks)] : risks;
         }
 
         if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
@@ -88,7 +90,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
 
         // Afterward, no server can report the identity of the data, and other sets no longer find this one.
-        if (operation.Kind == OperationKind.Suspend)
+        if (operation.Kind == OperationKind.Suspend || rollout.SuspendsAfterward)
         {
             await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
             await new RevokedTokenStore(cluster, workload).HandOverAsync(observation.Set.Neighbors, StopToken);
@@ -131,7 +133,11 @@ public abstract class OperationCmdlet : ChangeCmdlet
             result += $" {omission}";
         }
 
-        result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
+        if (!rollout.SuspendsAfterward)
+        {
+            result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
+        }
+
         await FinishAsync(cluster, workload, result);
     }
 

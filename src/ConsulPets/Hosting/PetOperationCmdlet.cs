@@ -149,7 +149,7 @@ public abstract class PetOperationCmdlet : ClusterCmdlet
         OperationRequest request = CreateRequest(names);
         PreparedRollout rollout =
             request.Kind == OperationKind.Restart
-                ? await preparer.PrepareRestartAsync(workload, request, StopToken)
+                ? await preparer.PrepareStopAsync(workload, request, StopToken)
                 : await preparer.PrepareAsync(workload, request, null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with

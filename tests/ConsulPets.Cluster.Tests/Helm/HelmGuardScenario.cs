@@ -86,6 +86,23 @@ public sealed class HelmGuardScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Helm_rollback_gives_an_only_server_with_a_mesh_the_guard(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "undoguard");
+        release.Install("server.replicas=1");
+        string image = release.Namespace.Cluster.OtherConsulImage;
+        release.Helm.Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set global.image={image} --wait");
+        release.Shell.Ok($"Wait-ConsulPetSet {HelmRelease.Set} -For Stable");
+        var data = new UserData(release.Namespace, HelmRelease.Set);
+
+        release.Shell.Ok("Undo-ConsulRelease");
+
+        string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
+        Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
+        data.AssertOnEveryServer(HelmRelease.Set);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsHelm = true, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Rollout_of_a_paused_upgrade_that_replaces_all_Pods_adds_the_guard(ClusterKind cluster)
     {
         using var release = new TestRelease(cluster, "pausedguard");

@@ -111,6 +111,45 @@ public sealed class SlowColdStartScenario
         AssertDroppedWritesReturn(cluster, "Restart-ConsulPet consul-0 @kube");
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Suspend_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster) =>
+        AssertDroppedWritesReturn(cluster, "Suspend-ConsulPetSet consul @kube", "Resume-ConsulPetSet consul @kube");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Rollback_of_an_only_server_adds_the_guard_and_brings_dropped_writes_back(ClusterKind cluster) =>
+        AssertDroppedWritesReturn(cluster, "Undo-ConsulPetSet consul @kube");
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Killed_suspend_that_adds_the_guard_continues(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "killsuspend");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        var data = new UserData(ns);
+
+        KilledProcess.RunToEnd(ns, "Suspend-ConsulPetSet consul", nameof(OperationStepKind.SetReplicas));
+
+        shell.Ok("Resume-ConsulPetSet consul @kube");
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Killed_rollback_that_adds_the_guard_continues(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "killundo");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        ChangeWithoutGuard(shell);
+        string revision = shell.One("(Get-ConsulRevision consul @kube)[0]").Text("Revision");
+
+        const string LastWrite = nameof(OperationStepKind.ReleaseOperation);
+        string undo = $"Undo-ConsulPetSet consul -ToRevision {revision}";
+        Assert.Contains(LastWrite, KilledProcess.RunToEnd(ns, undo, LastWrite));
+
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Killed_restart_that_adds_the_guard_continues(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "killguard");
@@ -126,25 +165,12 @@ public sealed class SlowColdStartScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public void Restart_continues_without_the_guard_if_no_Pod_can_try_it(ClusterKind cluster)
-    {
-        using var ns = new TestNamespace(cluster, "notrial");
-        using Shell shell = ns.Shell();
-        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
-        var data = new UserData(ns);
-        Dictionary<string, string> uids = ns.Api.PodUids();
-        ns.Api.Create("apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: one }\nspec: { hard: { pods: '1' } }");
-        Wait.Until(
-            () => ns.Api.Get("resourcequotas", "one").At("status").TryGetProperty("used", out _),
-            "the quota is not counted"
-        );
+    public void Restart_continues_without_the_guard_if_no_Pod_can_try_it(ClusterKind cluster) =>
+        AssertContinuesWithoutGuard(cluster, "Restart-ConsulPet consul-0 @kube");
 
-        shell.Ok("Restart-ConsulPet consul-0 @kube");
-
-        Assert.Equal(["consul-0"], ns.ReplacedPods(uids));
-        ns.AssertNoGuard();
-        data.AssertOnEveryServer();
-    }
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Suspend_continues_without_the_guard_if_no_Pod_can_try_it(ClusterKind cluster) =>
+        AssertContinuesWithoutGuard(cluster, "Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul @kube");
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Only_server_that_has_lost_data_stops_the_next_run_too(ClusterKind cluster)
@@ -181,29 +207,54 @@ public sealed class SlowColdStartScenario
         data.AssertOnEveryServer();
     }
 
-    private static void AssertDroppedWritesReturn(ClusterKind cluster, string command)
+    private static void AssertContinuesWithoutGuard(ClusterKind cluster, string command)
+    {
+        using var ns = new TestNamespace(cluster, "notrial");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        var data = new UserData(ns);
+        Dictionary<string, string> uids = ns.Api.PodUids();
+        ns.Api.Create("apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: one }\nspec: { hard: { pods: '1' } }");
+        Wait.Until(
+            () => ns.Api.Get("resourcequotas", "one").At("status").TryGetProperty("used", out _),
+            "the quota is not counted"
+        );
+
+        shell.Ok(command);
+
+        Assert.Equal(["consul-0"], ns.ReplacedPods(uids));
+        ns.AssertNoGuard();
+        data.AssertOnEveryServer();
+    }
+
+    private static void AssertDroppedWritesReturn(ClusterKind cluster, params string[] commands)
     {
         using var ns = new TestNamespace(cluster, "firstguard");
         using Shell shell = ns.Shell();
         BootstrapNeverGuarded(ns, shell, $"-Replicas 1 {Slow}");
+        ChangeWithoutGuard(shell);
         using var slow = new SlowStart(ns);
         var data = new UserData(ns);
         ns.Api.KillPods("consul-0");
         shell.WaitUntilStable();
         Assert.Empty(ns.Api.GetConsul("consul-0", "config/service-intentions").EnumerateArray());
         ns.Api.PutConsul("consul-0", "config", """{"Kind":"service-defaults","Name":"later"}""");
-        Assert.Contains("get the start guard", shell.Show($"{command} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains("get the start guard", shell.Show($"{commands[0]} -WhatIf"), StringComparison.Ordinal);
 
-        shell.Ok(command);
+        Array.ForEach(commands, command => shell.Ok(command));
 
         data.AssertOnEveryServer();
         Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
     }
 
-    // Without the earlier revisions, nothing shows that the user has removed the guard.
+    private static void ChangeWithoutGuard(Shell shell) =>
+        shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -StartGuard:$false");
+
+    // Without the record and the earlier revisions, nothing shows that the user has removed the guard.
     private static void BootstrapNeverGuarded(TestNamespace ns, Shell shell, string parameters)
     {
         ns.BootstrapWithoutGuard(shell, parameters);
+        ns.Api.Patch("statefulsets", "consul", """{"metadata":{"annotations":{"consulpets.io/guard-removed":null}}}""");
         string current = ns.Api.Get("statefulsets", "consul").At("status.updateRevision").GetString()!;
         Array.ForEach([.. ns.Api.Names("controllerrevisions").Except([current])], revision =>
             ns.Api.Delete("controllerrevisions", revision)

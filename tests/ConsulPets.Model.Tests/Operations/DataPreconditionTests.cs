@@ -147,7 +147,7 @@ public class DataPreconditionTests
     public void Restart_adds_the_guard_only_to_an_only_server_with_mesh_data(int size, bool hasMeshData, bool adds)
     {
         OperationObservation observation = Observe(Given.Healthy(size), Equal with { HasMeshData = hasMeshData });
-        Assert.Equal(adds, StartGuardRules.NeedsGuard(new(Restart, observation)));
+        Assert.Equal(adds, StartGuardRules.NeedsGuard(new(Restart, observation), isRollback: false));
     }
 
     [Theory]

@@ -73,8 +73,11 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         }
     }
 
-    /// <summary>Prepares a restart, which becomes an update if an only server needs the start guard.</summary>
-    public async Task<PreparedRollout> PrepareRestartAsync(
+    /// <summary>
+    /// Prepares a restart or a suspension. If an only server needs the start guard, an update replaces the restart, or
+    /// precedes the suspension.
+    /// </summary>
+    public async Task<PreparedRollout> PrepareStopAsync(
         ObservedWorkload workload,
         OperationRequest request,
         CancellationToken cancellationToken
@@ -86,16 +89,16 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             return await PlanUpdateAsync();
         }
 
-        PreparedRollout restart = await PrepareAsync(workload, request, null, cancellationToken);
-        if (restart.FirstDecision.Refusal is not null || !await ShouldAddGuardAsync(restart, cancellationToken))
+        PreparedRollout stop = await PrepareAsync(workload, request, null, cancellationToken);
+        if (stop.FirstDecision.Refusal is not null || !await ShouldAddGuardAsync(stop, cancellationToken))
         {
-            return restart;
+            return stop;
         }
 
-        // Without the guard, the restart must wait, to compare the data afterward.
-        PreparedRollout fallback = restart with { Operation = restart.Operation with { NoWait = false } };
+        // Without the guard, a restart must wait, to compare the data afterward.
+        PreparedRollout fallback = stop with { Operation = stop.Operation with { NoWait = false } };
         PreparedRollout? update = await cluster.TryAsync("cannot add the start guard", PlanUpdateAsync);
-        return update?.WithFallback(fallback) ?? restart;
+        return update?.WithFallback(fallback) ?? stop;
 
         async Task<PreparedRollout> PlanUpdateAsync()
         {
@@ -106,7 +109,8 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             );
             template = template with { SpecifiedKeys = [SetupKey.Guard] };
             var updateRequest = new OperationRequest { Kind = OperationKind.Update, IsRestart = true };
-            return await PrepareAsync(workload, updateRequest, template, cancellationToken);
+            PreparedRollout rollout = await PrepareAsync(workload, updateRequest, template, cancellationToken);
+            return rollout with { SuspendsAfterward = request.Kind == OperationKind.Suspend };
         }
     }
 
@@ -118,12 +122,40 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         CancellationToken cancellationToken
     )
     {
-        PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUndoAsync(
-            workload,
-            revision,
-            cancellationToken
+        // An interrupted rollback can have added the guard to the revision.
+        if (
+            workload is { HasStartGuard: true, Replicas: 1, Operation.Kind: OperationKind.Undo }
+            && revision is not null
+        )
+        {
+            PreparedTemplate guardedTemplate = await PrepareTemplateAsync(addsGuard: true);
+            if (guardedTemplate.Hash == workload.Operation.TemplateHash)
+            {
+                return await PrepareAsync(workload, request, guardedTemplate, cancellationToken);
+            }
+        }
+
+        PreparedRollout rollout = await PlanAsync(addsGuard: false);
+        bool lacksGuard = rollout.Operation.HasStartGuard is false;
+        if (
+            !lacksGuard
+            || StartGuardRules.RunsScripts(rollout.Change.NextTemplate)
+            || !await ShouldAddGuardAsync(rollout, cancellationToken)
+        )
+        {
+            return rollout;
+        }
+
+        PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
+            PlanAsync(addsGuard: true)
         );
-        return await PrepareAsync(workload, request, template, cancellationToken);
+        return guardedRollout?.WithFallback(rollout) ?? rollout;
+
+        Task<PreparedTemplate> PrepareTemplateAsync(bool addsGuard) =>
+            new TemplatePreparer(cluster).PrepareUndoAsync(workload, revision, addsGuard, cancellationToken);
+
+        async Task<PreparedRollout> PlanAsync(bool addsGuard) =>
+            await PrepareAsync(workload, request, await PrepareTemplateAsync(addsGuard), cancellationToken);
     }
 
     /// <param name="template">Null if the operation keeps the template.</param>
@@ -209,6 +241,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         PreparedTemplate template = await new TemplatePreparer(quietCluster).PrepareUndoAsync(
             workload,
             number,
+            addsGuard: false,
             cancellationToken
         );
         var quietPreparer = new RolloutPreparer(quietCluster, force: false);
@@ -227,7 +260,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         bool canKeepGuard = IsOwnSet(workload) || workload.Release is not null;
         return !workload.HasStartGuard
             && canKeepGuard
-            && StartGuardRules.NeedsGuard(rollout.View)
+            && StartGuardRules.NeedsGuard(rollout.View, isRollback: rollout.Operation.Kind == OperationKind.Undo)
             && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 

@@ -35,7 +35,7 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             InPlace = InPlace,
         };
         RolloutPreparer preparer = CreatePreparer(cluster, workload, Terms);
-        PreparedRollout rollout = await preparer.PrepareRestartAsync(workload, request, StopToken);
+        PreparedRollout rollout = await preparer.PrepareStopAsync(workload, request, StopToken);
         string[] servers =
         [
             .. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>().Distinct(),

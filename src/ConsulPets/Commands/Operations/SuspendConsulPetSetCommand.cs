@@ -17,7 +17,7 @@ public sealed class SuspendConsulPetSetCommand : OperationCmdlet
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         var request = new OperationRequest { Kind = OperationKind.Suspend };
         RolloutPreparer preparer = CreatePreparer(cluster, workload, Terms);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, request, null, StopToken);
+        PreparedRollout rollout = await preparer.PrepareStopAsync(workload, request, StopToken);
         string effect =
             rollout.Observation.Set.NeighborServers > 0
                 ? "The servers of the other sets in its Consul cluster continue to run."
