@@ -13,11 +13,16 @@ internal static class Phrases
     }
 
     /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>
-    public static string List(IReadOnlyList<string> names, int maxNames = 3)
+    public static string List(IEnumerable<string> names, int maxNames = 3)
     {
-        string firstNames = string.Join(", ", names.Take(maxNames)).ReplaceLineEndings(" ");
-        return names.Count <= maxNames ? firstNames : $"{firstNames}, and {names.Count - maxNames} more";
+        string[] allNames = [.. names];
+        string firstNames = string.Join(", ", allNames.Take(maxNames)).ReplaceLineEndings(" ");
+        return allNames.Length <= maxNames ? firstNames : $"{firstNames}, and {allNames.Length - maxNames} more";
     }
+
+    /// <summary>Returns "a runs" or "a, b run".</summary>
+    public static string ListWithVerb(IReadOnlyList<string> names, string singular, string plural) =>
+        $"{List(names)} {(names.Count == 1 ? singular : plural)}";
 
     public static string Count(int number, string noun) =>
         FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");

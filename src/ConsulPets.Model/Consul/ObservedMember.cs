@@ -14,6 +14,8 @@ internal sealed record ObservedMember(
 
     public bool IsServer => Tags.GetValueOrDefault("role") == "consul";
 
+    public bool IsLiveServer => IsServer && Status == ConsulMemberStatus.Alive;
+
     public bool IsEnterprise => Build.Contains("+ent", StringComparison.Ordinal);
 
     /// <summary>The Community edition can have these tags too, but promotes the server anyway.</summary>

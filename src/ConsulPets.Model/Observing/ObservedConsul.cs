@@ -55,6 +55,8 @@ internal sealed record ObservedConsul
     public bool HasAcls =>
         IsDenied || Members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"));
 
+    public IReadOnlyList<ObservedMember> LiveServers => [.. Members.Where(static member => member.IsLiveServer)];
+
     public bool HasLeader => Leader is not null || LeaderAddress is not null;
 
     public ObservedPeer? Leader => Peers?.FirstOrDefault(static peer => peer.IsLeader);
@@ -127,6 +129,8 @@ internal sealed record ObservedPeer(
 {
     /// <summary>Consul writes <c>(unknown)</c> if it does not find a member for the peer.</summary>
     public bool IsNamed => !Name.StartsWith('(');
+
+    public string NameOrId => IsNamed ? Name : Id;
 }
 
 /// <summary>Autopilot's health report for one server.</summary>

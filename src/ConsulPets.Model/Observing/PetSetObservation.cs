@@ -115,6 +115,10 @@ internal sealed record PetSetObservation
     public int ExpectedVotersWithNeighbors =>
         CountExpectedVoters(Workload.Replicas + NeighborServers, PodsWithNeighbors);
 
+    public bool IsRestrictedByAcls => Consul is { FilteredByAcls: true } or { IsDenied: true };
+
+    public ObservedPod[] FindPods(Func<ObservedPod, bool> condition) => [.. Pods.Where(condition)];
+
     public bool NeedsNoVote(ObservedPod pod) => Consul is not null && Consul.NeedsNoVote(FindNodeId(pod));
 
     public bool IsReadReplica(ObservedPod pod) => Consul is not null && Consul.IsReadReplica(FindNodeId(pod));

@@ -8,7 +8,7 @@ internal static class RepairCauses
     /// <summary>Returns the servers whose last run has logged errors, and nothing about a recovery file.</summary>
     public static string[] FindServersWithOtherFault(Clues clues)
     {
-        return Clues.GetNames(clues.Set.Pods.Where(pod => !pod.Running && ShowsOtherFault(clues.GetLog(pod))));
+        return clues.Set.FindPods(pod => !pod.Running && ShowsOtherFault(clues.GetLog(pod))).GetNames();
 
         static bool ShowsOtherFault(LogTail log) =>
             log.Lines.Any(static line => line.Level == ConsulLogLevel.Error)

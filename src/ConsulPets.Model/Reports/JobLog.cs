@@ -31,9 +31,8 @@ internal static class JobLog
         foreach ((ReportedSet set, ConsulPetSetCheck check, int rank) in findings)
         {
             string text = ReportText.DescribeFinding(set, check);
-            bool isAnnotated = candidatesByLevel[report.IsFailure(check)]
-                .Take(MaxAnnotations)
-                .Contains((set, check, rank));
+            bool isError = report.IsFailure(check);
+            bool isAnnotated = candidatesByLevel[isError].Take(MaxAnnotations).Contains((set, check, rank));
             if (isAnnotated)
             {
                 // A suggested command that is cut off could do something else.
@@ -41,12 +40,7 @@ internal static class JobLog
                     text.Length <= MaxAnnotationLength
                         ? text
                         : ReportText.DescribeFinding(set, check with { Detail = "See the log.", Fix = null });
-                yield return FormatAnnotation(
-                    system,
-                    report.IsFailure(check),
-                    $"Consul check {check.Name}",
-                    annotationText
-                );
+                yield return FormatAnnotation(system, isError, $"Consul check {check.Name}", annotationText);
             }
 
             if (!isAnnotated || text.Length > MaxAnnotationLength)
@@ -60,13 +54,8 @@ internal static class JobLog
             int omittedCount = level.Count() - MaxAnnotations;
             if (omittedCount > 0)
             {
-                string omittedFindings = Phrases.Count(omittedCount, "more finding");
-                yield return FormatAnnotation(
-                    system,
-                    isError: level.Key,
-                    "Consul checks",
-                    $"The log and the summary have {omittedFindings}."
-                );
+                string text = $"The log and the summary have {Phrases.Count(omittedCount, "more finding")}.";
+                yield return FormatAnnotation(system, isError: level.Key, "Consul checks", text);
             }
         }
 

@@ -74,24 +74,17 @@ internal sealed record Report(
 
     private bool HasFailure(ReportedSet set) => set.Checks.Any(IsFailure);
 
-    private string DescribeFailures(ReportedSet set)
-    {
-        string[] names = [.. set.Checks.Where(IsFailure).Select(static check => check.Name)];
-        return $"{set.Name} ({Phrases.List(names)})";
-    }
+    private string DescribeFailures(ReportedSet set) =>
+        $"{set.Name} ({Phrases.List(set.Checks.Where(IsFailure).GetNames())})";
 
     private static ReportedSet MarkAccepted(ReportedSet set, IReadOnlyList<string> names)
     {
-        List<ConsulPetSetCheck> checks = [];
-        foreach (ConsulPetSetCheck check in set.Checks)
+        return set with { Checks = [.. set.Checks.Select(Mark)] };
+
+        ConsulPetSetCheck Mark(ConsulPetSetCheck check)
         {
             bool isAccepted = names.Contains(check.Name) && set.Findings.Contains(check);
-            checks.Add(isAccepted ? check with { Detail = $"Accepted with -Except. {check.Detail}" } : check);
+            return isAccepted ? check with { Detail = $"Accepted with -Except. {check.Detail}" } : check;
         }
-
-        return set with
-        {
-            Checks = checks,
-        };
     }
 }

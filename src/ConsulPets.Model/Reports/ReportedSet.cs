@@ -47,18 +47,15 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     {
         get
         {
-            string[] failedNames =
-            [
-                .. Checks.Where(static check => !PetSetChecks.IsSuccess([check])).Select(static check => check.Name),
-            ];
-            string[] findingNames = [.. Findings.Select(static check => check.Name)];
+            string[] failedNames = Checks.Where(static check => !PetSetChecks.IsSuccess([check])).GetNames();
+            string[] findingNames = Findings.GetNames();
             if (failedNames.Length > 0)
             {
                 return $"{Name} does not pass {Phrases.List(failedNames)}: {Counts}.";
             }
 
             string state = findingNames.Length > 0 ? $"passes, but see {Phrases.List(findingNames)}" : "is healthy";
-            string[] unreadNames = [.. Checks.Where(static check => check.IsUnread).Select(static check => check.Name)];
+            string[] unreadNames = Checks.Where(static check => check.IsUnread).GetNames();
             string? unread = unreadNames.Length > 0 ? $" No permission to check {Phrases.List(unreadNames)}." : null;
             return $"{Name} {state}: {Counts}.{unread} If an application fails, use Test-ConsulService.";
         }
@@ -118,20 +115,17 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     /// <summary>
     /// Returns an error as a failed check, so that no report looks good because a set is missing from it.
     /// </summary>
-    public static ReportedSet FromError(string name, ErrorId error, string detail) =>
-        new(
-            name,
-            [
-                new ConsulPetSetCheck
-                {
-                    PetSet = name,
-                    Name = error.ToString(),
-                    Result = CheckResult.Failed,
-                    Detail = detail,
-                },
-            ],
-            null
-        );
+    public static ReportedSet FromError(string name, ErrorId error, string detail)
+    {
+        var check = new ConsulPetSetCheck
+        {
+            PetSet = name,
+            Name = error.ToString(),
+            Result = CheckResult.Failed,
+            Detail = detail,
+        };
+        return new(name, [check], State: null);
+    }
 
     /// <summary>
     /// Adds the context to the names if the sets are in several clusters, where they often have the same name.

@@ -127,6 +127,6 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
         }
     }
 
-    [GeneratedRegex("""[=!]=|"[^"]*"|`[^`]*`|[\w./-]+|\S""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("""[=!]=|"[^"]*"|`[^`]*`|[\w./-]+|\S""")]
     private static partial Regex WordPattern();
 }

@@ -26,12 +26,9 @@ internal static class OrphanRules
         string? othersNote = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
         if (orphan.SyncOrigin is { } origin)
         {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, "
-                    + $"but this cluster has no Pod {origin.Namespace}/{origin.PodName}.{othersNote} Unless it runs "
-                    + "in another Kubernetes cluster, check the log of catalog sync.",
-                view.SuggestListInstances(),
-                ids
+            return Warn(
+                $"this cluster has no Pod {origin.Namespace}/{origin.PodName}",
+                "Unless it runs in another Kubernetes cluster, check the log of catalog sync."
             );
         }
 
@@ -42,33 +39,35 @@ internal static class OrphanRules
 
         if (orphan.Pod is null)
         {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, but no Pod has its address {orphan.Address}.{othersNote} "
-                    + $"Unless it runs outside this cluster, deregister it at the agent '{orphan.Node}'.",
-                view.SuggestListInstances(),
-                ids
+            return Warn(
+                $"no Pod has its address {orphan.Address}",
+                $"Unless it runs outside this cluster, deregister it at the agent '{orphan.Node}'."
             );
         }
 
+        ShellCommand findStale = $"Find-StalePet {view.Set.Workload.Name} -Kind Service";
         if (!isFromThisCluster)
         {
-            return CheckVerdict.Warning(
-                $"The instance '{orphan.Id}' {effect}, but neither its Pod {orphan.Pod.FullName} nor its node "
-                    + $"was found.{othersNote} Unless it runs in another Kubernetes cluster, "
-                    + "pipe the results of Find-StalePet to Remove-StalePet.",
-                new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
-                ids
+            return Warn(
+                $"neither its Pod {orphan.Pod.FullName} nor its node was found",
+                "Unless it runs in another Kubernetes cluster, pipe the results of Find-StalePet to Remove-StalePet.",
+                new Suggestion.Show($"{findStale} -SingleCluster")
             );
         }
 
         bool isHarmless = orphan.IsCritical && view.Instances.Count > orphans.Length;
-        return new CheckVerdict(
-            isHarmless ? CheckResult.Warning : CheckResult.Failed,
-            $"The instance '{orphan.Id}' {effect}, but its Pod {orphan.Pod.FullName} is gone.{othersNote} Pipe "
-                + "the results of Find-StalePet to Remove-StalePet.",
-            new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service"),
-            ids
+        CheckVerdict verdict = Warn(
+            $"its Pod {orphan.Pod.FullName} is gone",
+            "Pipe the results of Find-StalePet to Remove-StalePet.",
+            new Suggestion.Show(findStale)
         );
+        return isHarmless ? verdict : verdict with { Result = CheckResult.Failed };
+
+        CheckVerdict Warn(string reason, string remedy, Suggestion? fix = null)
+        {
+            string detail = $"The instance '{orphan.Id}' {effect}, but {reason}.{othersNote} {remedy}";
+            return CheckVerdict.Warning(detail, fix ?? view.SuggestListInstances(), ids);
+        }
     }
 
     // A Pod name is better evidence than an address, and an instance that is not critical still gets traffic.

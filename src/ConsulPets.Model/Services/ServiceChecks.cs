@@ -31,8 +31,8 @@ internal static class ServiceChecks
         Add(ServiceCheckName.Discovery, static view => view.DnsName?.CheckTag(view) ?? ServiceDiscoveryCheck.Run(view));
         if (results.Evidence.Find(ServiceEvidence.Access) is not null)
         {
-            Add(ServiceCheckName.Intention, static view => SourceServiceChecks.CheckIntentions(view, view.Source!));
-            Add(ServiceCheckName.Upstream, static view => SourceServiceChecks.CheckUpstream(view, view.Source!));
+            Add(ServiceCheckName.Intention, static view => new SourceServiceChecks(view).CheckIntentions());
+            Add(ServiceCheckName.Upstream, static view => new SourceServiceChecks(view).CheckUpstream());
         }
 
         if (results.Traffic is { } traffic)
@@ -72,7 +72,7 @@ internal static class ServiceChecks
         CheckVerdict? verdict = failure.ErrorId switch
         {
             ErrorId.ServerLacksMemory => CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)),
-            ErrorId.InvalidArgument => CheckVerdict.Failed(CheckEvidence.Describe(failure, set), null),
+            ErrorId.InvalidArgument => CheckVerdict.Failed(CheckEvidence.Describe(failure, set)),
             _ => null,
         };
         return verdict is null ? null : CreateResult(ServiceCheckName.Registration, verdict, set);
@@ -91,19 +91,11 @@ internal static class ServiceChecks
         return faults.FirstOrDefault(static fault => fault.Result == CheckResult.Failed) ?? faults.FirstOrDefault();
     }
 
-    public static ConsulPetSetCheck CreateResult(
-        ServiceCheckName checkName,
-        CheckVerdict verdict,
-        PetSetObservation set
-    ) =>
-        PetSetChecks.CreateResult(
-            $"{checkName}",
-            verdict with
-            {
-                Target = [.. verdict.Target.Select(PlainText.Sanitize)],
-            },
-            set
-        );
+    public static ConsulPetSetCheck CreateResult(ServiceCheckName name, CheckVerdict verdict, PetSetObservation set)
+    {
+        string[] target = [.. verdict.Target.Select(PlainText.Sanitize)];
+        return PetSetChecks.CreateResult($"{name}", verdict with { Target = target }, set);
+    }
 
     /// <summary>Returns the start of a text on one line.</summary>
     public static string Quote(string text)

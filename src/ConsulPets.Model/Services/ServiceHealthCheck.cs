@@ -47,19 +47,10 @@ internal static class ServiceHealthCheck
             from instance in instances
             from check in instance.Checks
             where !check.IsPassing
-            orderby GetSeverity(check) descending
+            orderby check.IsCritical descending, check.IsNodeCheck descending
             select (instance, check);
         return failingChecks.FirstOrDefault();
     }
-
-    private static int GetSeverity(InstanceCheck check) =>
-        check switch
-        {
-            { IsCritical: true, IsNodeCheck: true } => 3,
-            { IsCritical: true } => 2,
-            { IsNodeCheck: true } => 1,
-            _ => 0,
-        };
 
     private static CheckVerdict? CheckInstances(ServiceView view, CatalogInstance[] instances, string noun)
     {
@@ -84,14 +75,10 @@ internal static class ServiceHealthCheck
         ServicePod? unreadyPod = view.FindUnreadyPod(instance);
         Suggestion fix = unreadyPod?.SuggestDescribe()
             ?? view.SuggestApiCall($"health/node/{Uri.EscapeDataString(instance.Node)}");
-        string[] affectedIds =
-        [
-            .. instances.Where(static candidate => !candidate.IsPassing).Select(static candidate => candidate.Id),
-        ];
-        CheckResult result = healthyCount == 0 ? CheckResult.Failed : CheckResult.Warning;
+        string[] affectedIds = [.. instances.Where(static item => !item.IsPassing).Select(static item => item.Id)];
         string detail =
             $"{healthyCount} of {Phrases.Count(instances.Length, noun)} can serve. "
             + $"The check '{check.Name}' of {owner} has the status {check.Status}{output}{remedy}";
-        return new CheckVerdict(result, detail, fix, affectedIds);
+        return CheckVerdict.Fault(fails: healthyCount == 0, detail, fix, affectedIds);
     }
 }

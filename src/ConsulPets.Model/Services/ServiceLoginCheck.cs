@@ -204,14 +204,9 @@ internal static class ServiceLoginCheck
         ];
         string? senderName = pods.FirstOrDefault() ?? denial.Sender;
         string? sender = senderName is null ? null : $" from {senderName}";
-        return new CheckVerdict(
-            isCause ? CheckResult.Failed : CheckResult.Warning,
-            FormattableString.Invariant(
-                $"Consul denied {request}{sender} at {denial.Time.UtcDateTime:HH:mm} UTC. {Explain(view, denial)}"
-            ),
-            null,
-            pods
-        );
+        string time = FormattableString.Invariant($"{denial.Time.UtcDateTime:HH:mm} UTC");
+        string detail = $"Consul denied {request}{sender} at {time}. {Explain(view, denial)}";
+        return CheckVerdict.Fault(fails: isCause, detail, null, pods);
     }
 
     private static string Explain(ServiceView view, Denial denial)

@@ -99,7 +99,7 @@ internal sealed partial record Denial(
             | lacks\ permission\ '(?<permission>\w+:\w+)'(\ on\ \\*"(?<resource>[^"\\]+))?
             | \bservice(=|":)"?(?<resource>[\w.-]+)
             """,
-        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+        RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex FieldPattern();
 }

@@ -21,16 +21,10 @@ internal static class ServicePodCheck
         string detail = $"The {failure.Workload} cannot create a Pod: {LogExcerpt.Quote(failure.Message)}";
         if (isAnyPodReady && view.Set.ObservedAt - failure.Since < PodHealth.GracePeriod)
         {
-            CheckResult result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-            return verdict with { Result = result, Detail = $"{verdict.Detail} {detail}" };
+            return verdict.SkipIfPassed().Append(detail);
         }
 
-        return new CheckVerdict(
-            isAnyPodReady ? CheckResult.Warning : CheckResult.Failed,
-            detail,
-            failure.Workload.SuggestDescribe(),
-            [failure.Workload.Name]
-        );
+        return CheckVerdict.Fault(!isAnyPodReady, detail, failure.Workload.SuggestDescribe(), failure.Workload.Name);
     }
 
     private static CheckVerdict CheckPods(ServiceView view)
@@ -42,10 +36,8 @@ internal static class ServicePodCheck
 
         if (view.PodWithBrokenAgent is { AgentFault: { } agent } agentPod)
         {
-            return view.Explain(
-                agent,
-                CheckVerdict.Failed(agent.Describe(), agentPod.SuggestDescribe(), $"{agentPod}")
-            );
+            var agentFault = CheckVerdict.Failed(agent.Describe(), agentPod.SuggestDescribe(), $"{agentPod}");
+            return view.Explain(agent, agentFault);
         }
 
         ServicePod[] pods = [.. view.RequirePods().Where(static pod => !pod.IsTerminating)];
@@ -75,7 +67,7 @@ internal static class ServicePodCheck
             return view.Explain(faultyPod.State, DescribeFault(view, faultyPod, pods));
         }
 
-        string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
+        string names = Phrases.List(pods.Select(static pod => $"{pod}"));
         string detail = $"{readyCount} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.";
         if (overduePods.Length == 0)
         {
@@ -83,9 +75,9 @@ internal static class ServicePodCheck
             return CheckVerdict.Passed(detail + reason);
         }
 
-        string standbys = Phrases.List([.. overduePods.Select(static pod => $"{pod}")]);
+        string standbys = Phrases.List(overduePods.Select(static pod => $"{pod}"));
         string note = $"These Pods fail only their readiness probe, which is normal only for a standby: {standbys}.";
-        return CheckVerdict.Passed($"{detail} {note}") with { IsNotable = true };
+        return CheckVerdict.Passed(detail).AddNote(note);
     }
 
     /// <summary>Returns a failure if the Pod names a service for which Consul rejects every request.</summary>
@@ -130,15 +122,9 @@ internal static class ServicePodCheck
             isAnyPodReady && faultyPod.State.FailsOnlyReadinessProbe
                 ? " It fails its readiness probe, and only another revision is ready, so its rollout is stuck."
                 : null;
-        return CheckVerdict.Failed(
-            $"{state.Describe()}{otherPods}{rollout}",
-            faultyPod.SuggestDescribe(),
-            $"{faultyPod}"
-        ) with
-        {
-            Result = isAnyPodReady || isServedElsewhere ? CheckResult.Warning : CheckResult.Failed,
-            IsMinor = true,
-        };
+        bool fails = !isAnyPodReady && !isServedElsewhere;
+        string detail = $"{state.Describe()}{otherPods}{rollout}";
+        return CheckVerdict.Fault(fails, detail, faultyPod.SuggestDescribe(), $"{faultyPod}") with { IsMinor = true };
     }
 
     private static CheckVerdict? CheckUninjectedPod(ServiceView view, ServicePod pod)
@@ -172,10 +158,8 @@ internal static class ServicePodCheck
 
         string remedy =
             $"Set the annotation '{InjectAnnotation}' to 'true' in the Pod template, not on the Deployment itself.";
-        return CreateFailure(pod, $"is not injected, so the injector does not register it. {remedy}") with
-        {
-            IsMinor = true,
-        };
+        CheckVerdict fault = CreateFailure(pod, "is not injected, so the injector does not register it.");
+        return fault.Append(remedy) with { IsMinor = true };
     }
 
     private static string ExplainMissingSidecar(ServiceView view, ServicePod pod)

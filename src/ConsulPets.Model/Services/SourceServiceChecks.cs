@@ -4,26 +4,28 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Services;
 
 /// <summary>Answers whether the service of -From is allowed to connect, and knows where to.</summary>
-internal static class SourceServiceChecks
+internal sealed class SourceServiceChecks(ServiceView view)
 {
-    public static CheckVerdict CheckIntentions(ServiceView view, SourceView source)
+    private readonly SourceView source = view.Source!;
+
+    public CheckVerdict CheckIntentions()
     {
         if (!source.HasIntentions)
         {
             return CheckVerdict.Skipped("The service mesh is off, so no intention applies.");
         }
 
-        if (CheckNamespaces(view, source) is { } namespaceVerdict)
+        if (CheckNamespaces() is { } namespaceVerdict)
         {
             return namespaceVerdict;
         }
 
-        if (LacksSidecar(source) && view.RequireIsPermissive())
+        if (LacksSidecar() && view.RequireIsPermissive())
         {
             return CheckVerdict.Skipped("No intention applies to a connection without mutual TLS.");
         }
 
-        if (FindIntentionName(view, source) is { } meshName)
+        if (FindIntentionName() is { } meshName)
         {
             return CheckVerdict.Skipped($"Intentions apply to the name in the mesh, which is '{meshName}'.");
         }
@@ -34,10 +36,7 @@ internal static class SourceServiceChecks
         }
 
         string[] destinations = ServiceRouting.GetDestinations(view.Name, view.RequireRoutes());
-        CheckVerdict[] verdicts =
-        [
-            .. destinations.Select(name => CheckDestination(view, source, name, intentionsByName[name])),
-        ];
+        CheckVerdict[] verdicts = [.. destinations.Select(name => CheckDestination(name, intentionsByName[name]))];
         CheckVerdict verdict =
             verdicts.Length == 0
                 ? CheckVerdict.Skipped("The intentions of the peer decide. Test the service there.")
@@ -48,23 +47,15 @@ internal static class SourceServiceChecks
             && intentionsByName.TryGetValue(view.Name, out Intention[]? intentions)
         )
         {
-            verdict = CheckDialedName(view, source, intentions) ?? verdict;
+            verdict = CheckDialedName(intentions) ?? verdict;
         }
 
         CheckVerdict? syncFault = ServiceDiscoveryCheck.CheckResourceSync(
             view,
             view.IntentionResources.Where(CanDecide)
         );
-        if (syncFault is null)
-        {
-            return verdict;
-        }
-
-        return syncFault with
-        {
-            Result = verdict.Result == CheckResult.Passed ? CheckResult.Warning : verdict.Result,
-            Detail = $"{syncFault.Detail} {verdict.Detail}",
-        };
+        CheckResult result = verdict.Result == CheckResult.Passed ? CheckResult.Warning : verdict.Result;
+        return syncFault is null ? verdict : syncFault.Append(verdict.Detail) with { Result = result };
 
         bool CanDecide(MeshResource resource)
         {
@@ -75,22 +66,21 @@ internal static class SourceServiceChecks
 
             // An intention for a name takes precedence over one for all names.
             return resource.Entry == "*"
-                ? intentionsByName.Any(pair => FindRule(source, pair.Value)?.Destination != pair.Key)
+                ? intentionsByName.Any(pair => FindRule(pair.Value)?.Destination != pair.Key)
                 : intentionsByName.ContainsKey(resource.Entry);
         }
     }
 
-    public static CheckVerdict CheckUpstream(ServiceView view, SourceView source)
+    public CheckVerdict CheckUpstream()
     {
-        if (CheckNamespaces(view, source) is { } namespaceVerdict)
+        if (CheckNamespaces() is { } namespaceVerdict)
         {
             return namespaceVerdict;
         }
 
         if (source.Peer is { } peer)
         {
-            return ServiceDiscoveryCheck.CheckPeering(view, peer, source.RequirePeeringState())
-                ?? CheckExport(view, source);
+            return ServiceDiscoveryCheck.CheckPeering(view, peer, source.RequirePeeringState()) ?? CheckExport();
         }
 
         if (source.RequireInstances() is not { } instances || source.RequireProxies() is not { } proxies)
@@ -111,21 +101,21 @@ internal static class SourceServiceChecks
             ),
             [] when view.MeshNames.Source is { } meshName => CheckVerdict.Failed(
                 $"'{source}' has no proxy, but its Pod is in the mesh as '{meshName}'. Specify that name with -From.",
-                SuggestCallTest(view, view.Name, meshName)
+                SuggestCallTest(view.Name, meshName)
             ),
             [] => CheckVerdict.Failed(
                 $"'{source}' has no sidecar, so it cannot connect through the mesh. Inject its Pods.",
                 testSource
             ),
-            _ => CheckProxies(view, source, proxies),
+            _ => CheckProxies(proxies),
         };
     }
 
-    private static bool LacksSidecar(SourceView source) =>
+    private bool LacksSidecar() =>
         source.RequireProxies() is [] && source.RequireInstances() is not [{ IsGateway: true }, ..];
 
     // In both cases, the check 'Upstream' fails because of the wrong name.
-    private static string? FindIntentionName(ServiceView view, SourceView source)
+    private string? FindIntentionName()
     {
         bool hasUpstream = (source.RequireProxies() ?? [])
             .SelectMany(static proxy => proxy.Upstreams)
@@ -133,27 +123,27 @@ internal static class SourceServiceChecks
         return hasUpstream && view.IsComplete ? view.MeshNames.Destination : view.MeshNames.Source;
     }
 
-    private static Suggestion.Show SuggestCallTest(ServiceView view, string name, string source) =>
-        new($"Test-ConsulService {name} -From {source} -PetSet {view.Set.Workload.Name}");
+    private Suggestion.Show SuggestCallTest(string name, string caller) =>
+        new($"Test-ConsulService {name} -From {caller} -PetSet {view.Set.Workload.Name}");
 
-    private static CheckVerdict DescribeMissingProxy(ServiceView view, SourceView source)
+    private CheckVerdict DescribeMissingProxy()
     {
         string problem = $"'{view.Name}' has no proxy, so the mesh cannot reach it.";
         if (view.MeshNames.Destination is { } meshName)
         {
             return CheckVerdict.Failed(
                 $"{problem} Its Pod is in the mesh as '{meshName}'. Use that name in the upstream.",
-                SuggestCallTest(view, meshName, source.Name)
+                SuggestCallTest(meshName, source.Name)
             );
         }
 
         string remedy = view.HasInjectedPod
             ? "Its Pod is already injected, so check whether the Pod has another name in the mesh."
             : "Inject its Pods, or link it to a terminating gateway.";
-        return CheckVerdict.Failed($"{problem} {remedy}", null);
+        return CheckVerdict.Failed($"{problem} {remedy}");
     }
 
-    private static CheckVerdict? CheckNamespaces(ServiceView view, SourceView source)
+    private CheckVerdict? CheckNamespaces()
     {
         if (!view.IsEnterprise)
         {
@@ -174,28 +164,24 @@ internal static class SourceServiceChecks
 
     // Consul gives a transparent proxy only the upstreams that intentions allow. Any rule for HTTP requests counts as
     // allowed (hashicorp/consul, intentionTopologyTxn).
-    private static CheckVerdict? CheckDialedName(ServiceView view, SourceView source, Intention[] intentions)
+    private CheckVerdict? CheckDialedName(Intention[] intentions)
     {
-        if (FindRule(source, intentions) is { Permissions.Count: > 0 })
+        if (FindRule(intentions) is { Permissions.Count: > 0 })
         {
             return null;
         }
 
-        CheckVerdict verdict = CheckDestination(view, source, view.Name, intentions);
-        return verdict.Result == CheckResult.Passed
-            ? null
-            : verdict with
-            {
-                Detail = $"A transparent proxy also needs access to the name that it dials. {verdict.Detail}",
-            };
+        CheckVerdict verdict = CheckDestination(view.Name, intentions);
+        string detail = $"A transparent proxy also needs access to the name that it dials. {verdict.Detail}";
+        return verdict.Result == CheckResult.Passed ? null : verdict with { Detail = detail };
     }
 
-    private static Intention? FindRule(SourceView source, Intention[] intentions) =>
+    private Intention? FindRule(Intention[] intentions) =>
         intentions.FirstOrDefault(intention =>
             intention.Peer == source.Peer && (intention.Source == source.Name || intention.Source == "*")
         );
 
-    private static CheckVerdict CheckExport(ServiceView view, SourceView source) =>
+    private CheckVerdict CheckExport() =>
         source.RequireIsExported() switch
         {
             null => CheckVerdict.Unknown("Cannot read the exported services."),
@@ -207,16 +193,12 @@ internal static class SourceServiceChecks
             ),
         };
 
-    private static CheckVerdict CheckProxies(
-        ServiceView view,
-        SourceView source,
-        IReadOnlyList<CatalogInstance> proxies
-    )
+    private CheckVerdict CheckProxies(IReadOnlyList<CatalogInstance> proxies)
     {
         int port = proxies.Max(GetFirstUpstreamPort);
         if (view.RequireProxies() is [] && view is { IsVirtual: false, IsComplete: true })
         {
-            CheckVerdict fault = DescribeMissingProxy(view, source);
+            CheckVerdict fault = DescribeMissingProxy();
             return port > 0 ? fault : fault with { Result = CheckResult.Warning };
         }
 
@@ -256,16 +238,11 @@ internal static class SourceServiceChecks
         int GetFirstUpstreamPort(CatalogInstance proxy) => GetUpstreamPorts(proxy).FirstOrDefault();
     }
 
-    private static CheckVerdict CheckDestination(
-        ServiceView view,
-        SourceView source,
-        string destination,
-        Intention[] intentions
-    )
+    private CheckVerdict CheckDestination(string destination, Intention[] intentions)
     {
-        Intention? rule = FindRule(source, intentions);
+        Intention? rule = FindRule(intentions);
         bool? allowsByDefault = view.AllowsByDefault;
-        bool isOutsideMesh = LacksSidecar(source) && view is { IsInMesh: false, IsVirtual: false };
+        bool isOutsideMesh = LacksSidecar() && view is { IsInMesh: false, IsVirtual: false };
         if (rule is null)
         {
             if (isOutsideMesh)

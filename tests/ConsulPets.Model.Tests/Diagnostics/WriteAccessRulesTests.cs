@@ -20,7 +20,7 @@ public class WriteAccessRulesTests
         var write = new ProbedWrite("/v1/kv", result) { IsCommitted = isCommitted };
         var probes = new Dictionary<string, WriteProbeResult> { ["consul-0"] = new([write]) };
 
-        CheckVerdict verdict = WriteAccessRules.Apply(CheckVerdict.Passed("Fast."), Given.Healthy(), probes);
+        CheckVerdict verdict = new WriteAccessRules(Given.Healthy(), probes).Apply(CheckVerdict.Passed("Fast."));
 
         Assert.Equal(expected, verdict.Result);
     }
@@ -35,7 +35,7 @@ public class WriteAccessRulesTests
         ];
         var probes = new Dictionary<string, WriteProbeResult> { ["consul-0"] = new(writes) };
 
-        CheckVerdict verdict = WriteAccessRules.Apply(CheckVerdict.Passed("Fast."), Given.Healthy(), probes);
+        CheckVerdict verdict = new WriteAccessRules(Given.Healthy(), probes).Apply(CheckVerdict.Passed("Fast."));
 
         Assert.Matches("^Warning Writes to /v1/session/create fail on consul-0", $"{verdict.Result} {verdict.Detail}");
     }
@@ -48,11 +48,9 @@ public class WriteAccessRulesTests
             .Reporting(static _ => new() { ["AllowWriteHTTPFrom"] = """["127.0.0.0/8"]""" })
             .Plus(Given.Member("worker", ConsulMemberStatus.Alive).Tagged("role", "node"));
 
-        CheckVerdict verdict = WriteAccessRules.Apply(
-            CheckVerdict.Passed("Fast."),
-            set,
-            new Dictionary<string, WriteProbeResult>()
-        );
+        var rules = new WriteAccessRules(set, new Dictionary<string, WriteProbeResult>());
+
+        CheckVerdict verdict = rules.Apply(CheckVerdict.Passed("Fast."));
 
         Assert.Equal(CheckResult.Passed, verdict.Result);
         Assert.Contains("127.0.0.0/8", verdict.Detail, StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
@@ -16,10 +15,9 @@ internal static partial class BlockedUdp
     public static CheckVerdict? Find(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
-        ObservedServing serving = subject.Get(SetEvidence.Serving);
         (string From, string To, TimeSpan Age)[] failedProbes =
         [
-            .. from log in serving.Logs.Items
+            .. from log in subject.Get(SetEvidence.Serving).Logs.Items
             from line in log.Lines
             let match = FailedProbePattern().Match(line.Text)
             where
@@ -38,10 +36,7 @@ internal static partial class BlockedUdp
             from probe in serverProbes
             select new[] { probe.From, probe.To },
         ];
-        if (
-            pairs.Length == 0
-            || LimitRules.FindCpuThrottling(set, serving.Throttling, subject.Get(SetEvidence.Limits)) is not null
-        )
+        if (pairs.Length == 0 || LimitRules.FindCpuThrottling(subject) is not null)
         {
             return null;
         }
@@ -54,20 +49,13 @@ internal static partial class BlockedUdp
             ? $"UDP is blocked between {blockedMember} and the other members"
             : $"UDP is blocked between {Phrases.List(members)}";
         return CheckVerdict.Warning(
-            problem
-                + string.Create(
-                    CultureInfo.InvariantCulture,
-                    $", so gossip falls back to TCP and spreads news late. "
-                        + $"Allow UDP on port {port} in NetworkPolicies and firewalls."
-                ),
+            $"{problem}, so gossip falls back to TCP and spreads news late. "
+                + $"Allow UDP on port {port} in NetworkPolicies and firewalls.",
             null,
             membersInAllPairs.Length == 1 ? membersInAllPairs : members
         );
     }
 
-    [GeneratedRegex(
-        @"Was able to connect to (?<member>\S+) (over TCP but UDP|but other) probes failed",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex(@"Was able to connect to (?<member>\S+) (over TCP but UDP|but other) probes failed")]
     private static partial Regex FailedProbePattern();
 }

@@ -88,7 +88,7 @@ internal static class ElectionsCheck
             + $"because the leader lost contact: {Phrases.List(leaders)}.";
         if (set.ObservedAt - losses[^1].Time > QuietPeriod)
         {
-            return CheckVerdict.Passed($"{detail} There was none in the last half hour.") with { IsNotable = true };
+            return CheckVerdict.Passed(detail).AddNote("There was none in the last half hour.");
         }
 
         return CheckVerdict.Warning(
@@ -105,13 +105,10 @@ internal static class ElectionsCheck
     // that time.
     private static bool CanBeCausedByRestart(PetSetObservation set, LostLeadership loss)
     {
-        ObservedPod[] allPods = [.. set.Pods, .. set.Neighbors.SelectMany(static neighbor => neighbor.Pods)];
-        string[] serversRunningThen =
-        [
-            .. allPods
-                .Where(pod => pod.Running && (pod.RunningSince is null || pod.RunningSince.Value <= loss.Time))
-                .Select(static pod => pod.Name),
-        ];
+        ObservedPod[] allPods = [.. set.PodsWithNeighbors];
+        string[] serversRunningThen = allPods
+            .Where(pod => pod.Running && (pod.RunningSince is null || pod.RunningSince.Value <= loss.Time))
+            .GetNames();
         return !serversRunningThen.Contains(loss.Leader)
             || serversRunningThen.Length < RaftQuorum.Majority(allPods.Length);
     }

@@ -16,7 +16,7 @@ internal sealed class LogCoverage(PetSetObservation set, ServerResults<LogTail> 
     private IEnumerable<string> ServersWithUnknownLevel =>
         set
             .Servers.Where(static server => server.Settings.Count == 0)
-            .Select(static server => server.Pod)
+            .GetNames()
             .Intersect(logs.Items.Select(static log => log.Pod));
 
     /// <summary>Returns Skipped if logs were asked for, and none can show a warning. Otherwise null.</summary>

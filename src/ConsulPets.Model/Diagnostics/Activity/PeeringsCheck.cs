@@ -51,17 +51,12 @@ internal static class PeeringsCheck
             );
         }
 
-        ObservedPeering[] inactivePeerings = [.. peerings.Where(static peering => peering.State != "ACTIVE")];
-        IEnumerable<ObservedPeering> activePeerings = peerings.Where(static peering => peering.State == "ACTIVE");
-        string[] states =
-        [
-            .. inactivePeerings.Concat(activePeerings).Select(static peering => $"'{peering.Name}' is {peering.State}"),
-        ];
-        string? reason =
-            inactivePeerings.Length > 0
-                ? " That is normal while a peering is being deleted, or waits for its peer to connect."
-                : null;
-        return CheckVerdict.Passed($"{Phrases.List(states)}.{reason}") with { IsNotable = reason is not null };
+        const string Excuse = "That is normal while a peering is being deleted, or waits for its peer to connect.";
+        IEnumerable<string> states = peerings
+            .OrderBy(static peering => peering.State == "ACTIVE" ? 1 : 0)
+            .Select(static peering => $"'{peering.Name}' is {peering.State}");
+        var verdict = CheckVerdict.Passed($"{Phrases.List(states)}.");
+        return peerings.All(static peering => peering.State == "ACTIVE") ? verdict : verdict.AddNote(Excuse);
     }
 
     private static string DescribeReason(CheckSubject subject, ObservedPeering peering)

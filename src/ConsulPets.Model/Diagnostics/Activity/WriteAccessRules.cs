@@ -7,48 +7,35 @@ namespace ConsulPets.Diagnostics;
 /// Decides whether the servers accept the writes of applications. Raft's metrics cannot show that, because the servers
 /// also write for themselves.
 /// </summary>
-internal static class WriteAccessRules
+/// <param name="probes">The test writes of -Deep, by the name of each server. Empty without -Deep.</param>
+internal sealed class WriteAccessRules(PetSetObservation set, IReadOnlyDictionary<string, WriteProbeResult> probes)
 {
     private const string AllowListSetting = "'http_config.allow_write_http_from'";
 
     // Even a small transaction has more bytes.
     private const int MinUsefulValueSize = 128;
 
-    /// <summary>
-    /// Completes the verdict about the speed of writes with what the settings and the test writes show.
-    /// </summary>
-    /// <param name="probes">The test writes of -Deep, by the name of each server. Empty without -Deep.</param>
-    public static CheckVerdict Apply(
-        CheckVerdict speed,
-        PetSetObservation set,
-        IReadOnlyDictionary<string, WriteProbeResult> probes
-    )
+    /// <summary>Completes the verdict about the speed of writes with what the settings and test writes show.</summary>
+    public CheckVerdict Apply(CheckVerdict speed)
     {
-        CheckVerdict? refusal = CheckRateLimit(set)
-            ?? CheckProbes(set, probes)
-            ?? CheckValueSize(set)
-            ?? CheckAllowList(set)
-            ?? CheckOtherEndpoints(set, probes);
+        CheckVerdict? refusal = CheckRateLimit()
+            ?? CheckProbes()
+            ?? CheckValueSize()
+            ?? CheckAllowList()
+            ?? CheckOtherEndpoints();
         if (refusal is not null)
         {
             return refusal;
         }
 
         int acceptedCount = probes.Values.Count(static probe => probe.Writes.Any(static write => write.IsCommitted));
-        string?[] sentences = [DescribeProbes(probes, acceptedCount), speed.Detail, DescribeAllowList(set)];
+        string?[] sentences = [DescribeProbes(acceptedCount), speed.Detail, DescribeAllowList()];
         CheckVerdict verdict = speed with { Detail = string.Join(' ', sentences.OfType<string>()) };
-        if (probes.Count == 0 || speed.Result is not (CheckResult.Passed or CheckResult.Skipped))
-        {
-            return verdict;
-        }
-
-        return verdict with
-        {
-            Result = acceptedCount > 0 ? CheckResult.Passed : CheckResult.Skipped,
-        };
+        CheckResult probeResult = acceptedCount > 0 ? CheckResult.Passed : CheckResult.Skipped;
+        return probes.Count == 0 || speed.IsFinding ? verdict : verdict with { Result = probeResult };
     }
 
-    private static string? DescribeProbes(IReadOnlyDictionary<string, WriteProbeResult> probes, int acceptedCount)
+    private string? DescribeProbes(int acceptedCount)
     {
         if (probes.Count == 0)
         {
@@ -65,27 +52,17 @@ internal static class WriteAccessRules
         return $"Cannot confirm writes with a test write: {reason}.";
     }
 
-    private static CheckVerdict? CheckRateLimit(PetSetObservation set)
+    private CheckVerdict? CheckRateLimit()
     {
         string[] servers = LimitRules.FindServersWithZeroWriteRate(set);
-        if (servers.Length == 0)
-        {
-            return null;
-        }
-
-        return CheckVerdict.Failed(
-            $"Applications cannot write on {Phrases.List(servers)}, because 'write_rate' is below 1. "
-                + $"{LimitRules.DescribeRateLimitRemedy(set)}",
-            null,
-            servers
-        );
+        string problem = $"Applications cannot write on {Phrases.List(servers)}, because 'write_rate' is below 1.";
+        return servers.Length == 0
+            ? null
+            : CheckVerdict.Failed($"{problem} {LimitRules.DescribeRateLimitRemedy(set)}", null, servers);
     }
 
     // A blocked endpoint or address says nothing about the applications behind client agents.
-    private static CheckVerdict? CheckProbes(
-        PetSetObservation set,
-        IReadOnlyDictionary<string, WriteProbeResult> probes
-    )
+    private CheckVerdict? CheckProbes()
     {
         foreach ((string server, WriteProbeResult probe) in probes)
         {
@@ -104,10 +81,7 @@ internal static class WriteAccessRules
         return null;
     }
 
-    private static CheckVerdict? CheckOtherEndpoints(
-        PetSetObservation set,
-        IReadOnlyDictionary<string, WriteProbeResult> probes
-    )
+    private CheckVerdict? CheckOtherEndpoints()
     {
         foreach ((string server, WriteProbeResult probe) in probes.Where(static probe => probe.Value.Lockout is null))
         {
@@ -130,44 +104,30 @@ internal static class WriteAccessRules
         return null;
     }
 
-    private static CheckVerdict? CheckValueSize(PetSetObservation set)
+    private CheckVerdict? CheckValueSize()
     {
-        string[] servers = FindServers(set, static server =>
-            server.FindIntegerSetting("KVMaxValueSize") is < MinUsefulValueSize
-        );
-        if (servers.Length == 0)
-        {
-            return null;
-        }
-
-        return CheckVerdict.Warning(
+        string[] servers = set
+            .Servers.Where(static server => server.FindIntegerSetting("KVMaxValueSize") is < MinUsefulValueSize)
+            .GetNames();
+        string detail =
             $"Consul refuses even small values on {Phrases.List(servers)}. "
-                + "Raise 'limits.kv_max_value_size', which is in bytes.",
-            null,
-            servers
-        );
+            + "Raise 'limits.kv_max_value_size', which is in bytes.";
+        return servers.Length == 0 ? null : CheckVerdict.Warning(detail, null, servers);
     }
 
-    private static CheckVerdict? CheckAllowList(PetSetObservation set)
+    private CheckVerdict? CheckAllowList()
     {
-        string[] servers = FindServers(set, static server =>
-            GetAllowList(server) is [_, ..] networks && networks.All(IsLoopback)
-        );
-        if (servers.Length == 0 || set.HasClientAgents)
-        {
-            return null;
-        }
-
-        return CheckVerdict.Warning(
+        string[] servers = set
+            .Servers.Where(static server => GetAllowList(server) is [_, ..] networks && networks.All(IsLoopback))
+            .GetNames();
+        string detail =
             $"No application can write on {Phrases.List(servers)}, because {AllowListSetting} allows only "
-                + "loopback addresses, and there are no client agents. "
-                + "Add the network of the applications to that setting.",
-            null,
-            servers
-        );
+            + "loopback addresses, and there are no client agents. "
+            + "Add the network of the applications to that setting.";
+        return servers.Length == 0 || set.HasClientAgents ? null : CheckVerdict.Warning(detail, null, servers);
     }
 
-    private static string? DescribeAllowList(PetSetObservation set)
+    private string? DescribeAllowList()
     {
         string[] networks = [.. set.Servers.SelectMany(GetAllowList).Distinct()];
         return networks.Length == 0
@@ -180,7 +140,4 @@ internal static class WriteAccessRules
 
     private static bool IsLoopback(string network) =>
         IPAddress.TryParse(network.Split('/')[0], out IPAddress? address) && IPAddress.IsLoopback(address);
-
-    private static string[] FindServers(PetSetObservation set, Func<ObservedServer, bool> condition) =>
-        [.. set.Servers.Where(condition).Select(static server => server.Pod)];
 }

@@ -27,12 +27,11 @@ internal static class WritesCheck
     /// </summary>
     public static bool HasFrequentKind(ObservedLoad leader) => leader.Writes.TopPerSecond >= 0.4;
 
-    public static CheckVerdict Run(CheckSubject subject) =>
-        WriteAccessRules.Apply(
-            CheckSpeed(subject),
-            subject.Observation,
-            subject.Find(SetEvidence.WriteProbes) ?? new Dictionary<string, WriteProbeResult>()
-        );
+    public static CheckVerdict Run(CheckSubject subject)
+    {
+        var probes = subject.Find(SetEvidence.WriteProbes) ?? new Dictionary<string, WriteProbeResult>();
+        return new WriteAccessRules(subject.Observation, probes).Apply(CheckSpeed(subject));
+    }
 
     private static CheckVerdict CheckSpeed(CheckSubject subject)
     {
@@ -54,10 +53,8 @@ internal static class WritesCheck
                 .NameUnread("how long a write takes", isUnread: true);
         }
 
-        return CheckVerdict.Passed(DescribeMeasurements(subject, leader)) with
-        {
-            IsNotable = leader.Log!.WritesPerSecond >= HighRate,
-        };
+        bool isBusy = leader.Log!.WritesPerSecond >= HighRate;
+        return CheckVerdict.Passed(DescribeMeasurements(subject, leader)) with { IsNotable = isBusy };
     }
 
     private static bool IsSlow(ObservedLoad leader) => leader.Writes.CommitMilliseconds is >= SlowCommit;
@@ -81,22 +78,13 @@ internal static class WritesCheck
         // Clients that wait for their writes send no new ones.
         if (IsStalled(laterLeader) || (IsStalled(leader) && HasNoCommit(laterLeader)))
         {
-            return CheckVerdict.Warning(
-                $"{stall} The cause is not known.",
-                Suggestion.ShowFacts(subject.Name),
-                leader.Pod
-            );
+            Suggestion showFacts = Suggestion.ShowFacts(subject.Name);
+            return CheckVerdict.Warning($"{stall} The cause is not known.", showFacts, leader.Pod);
         }
 
-        if (IsSlow(laterLeader))
-        {
-            return ReportSlowWrites(subject, laterLoads);
-        }
-
-        return CheckVerdict.Passed($"{firstResult} The next ten seconds did not confirm that.") with
-        {
-            IsNotable = true,
-        };
+        return IsSlow(laterLeader)
+            ? ReportSlowWrites(subject, laterLoads)
+            : CheckVerdict.Passed(firstResult).AddNote("The next ten seconds did not confirm that.");
     }
 
     private static CheckVerdict ReportSlowWrites(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
@@ -114,7 +102,7 @@ internal static class WritesCheck
             );
         }
 
-        string[] servers = [.. slowServers.Select(static load => load.Pod)];
+        string[] servers = slowServers.GetNames();
         string? claimName = subject.Observation.Pods.First(pod => pod.Name == servers[0]).DataClaim;
         ObservedClaim? claim = subject.Observation.Claims.FirstOrDefault(claim => claim.Name == claimName);
         string remedy = claim?.StorageClass is { } storageClass

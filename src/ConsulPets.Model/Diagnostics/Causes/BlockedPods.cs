@@ -28,15 +28,11 @@ internal static partial class BlockedPods
         {
             // With the UID, the command cannot change the next Pod of this name.
             string patch = $$$"""{"metadata":{"uid":"{{{pod.Uid}}}","finalizers":null}}""";
-            string finalizers = Phrases.List([.. pod.Finalizers.Select(static name => $"'{name}'")]);
+            string finalizers = Phrases.List(pod.Finalizers.Select(static name => $"'{name}'"));
             string holder =
                 pod.Finalizers.Count == 1 ? $"The finalizer {finalizers} holds" : $"The finalizers {finalizers} hold";
-            return new Cause(
-                CauseKind.PodCannotEnd,
-                "Pods",
-                $"{problem} {holder} it, so Kubernetes cannot replace the server.",
-                [pod.Name]
-            )
+            string detail = $"{problem} {holder} it, so Kubernetes cannot replace the server.";
+            return new Cause(CauseKind.PodCannotEnd, "Pods", detail, [pod.Name])
             {
                 Remedy =
                     "Repair the controller that owns the finalizer, or remove the finalizer, "
@@ -82,15 +78,12 @@ internal static partial class BlockedPods
 
         string kind = firstMatch.Groups["secret"].Success ? "Secret" : "ConfigMap";
         string? key = firstMatch.Groups["key"].Success ? firstMatch.Groups["key"].Value : null;
-        RequiredFile[] requiredFiles =
-        [
-            .. (clues.Evidence.Start?.RequiredFiles ?? []).Where(file => file.Kind == kind),
-        ];
+        RequiredFile[] files = [.. (clues.Evidence.Start?.RequiredFiles ?? []).Where(file => file.Kind == kind)];
 
         // For a key of a volume, the kubelet does not name the object.
         string? name = firstMatch.Groups["name"].Success
             ? firstMatch.Groups["name"].Value
-            : FindOnlyFileWithKey(requiredFiles, key);
+            : FindOnlyFileWithKey(files, key);
         if (name is null)
         {
             return null;
@@ -103,26 +96,15 @@ internal static partial class BlockedPods
                 .Select(static report => report.Pod.Name)
                 .Distinct(),
         ];
-        string[] keys =
-        [
-            .. requiredFiles
-                .Where(file => file.Name == name)
-                .SelectMany(static file => file.Keys)
-                .Select(static keyName => $"'{keyName}'"),
-        ];
-        string noun = keys.Length == 1 ? "key" : "keys";
-        string content = keys.Length == 0 ? string.Empty : $" with the {noun} {string.Join(", ", keys)}";
+        string[] keys = [.. files.Where(file => file.Name == name).SelectMany(static file => file.Keys)];
+        string? content = keys.Length == 0 ? null : $" with {Phrases.NameObjects("key", keys, keys.Length)}";
         string flaw = key is null ? "does not exist" : $"has no key '{key}'";
         bool isInUse = clues.Set.Pods.Any(pod => pod.Ready && pod.Revision == blockedPod.Revision);
         string? restartWarning = isInUse
             ? " Use the values that the running servers have. Until then, do not restart those servers."
             : null;
-        return new Cause(
-            CauseKind.PodCannotStart,
-            "Pods",
-            $"{Phrases.List(servers)} cannot start, because the {kind} '{name}' {flaw}.",
-            servers
-        )
+        string detail = $"{Phrases.List(servers)} cannot start, because the {kind} '{name}' {flaw}.";
+        return new Cause(CauseKind.PodCannotStart, "Pods", detail, servers)
         {
             Remedy = (key is null ? $"Create the {kind}{content}." : $"Add the key to the {kind}.") + restartWarning,
             MissingFile = name,
@@ -159,7 +141,7 @@ internal static partial class BlockedPods
         """((?<secret>secret)|configmap)s? "(?<name>[^"]+)" not found|"""
             + @"couldn't find key (?<key>\S+) in ((?<secret>Secret)|ConfigMap) \S+/(?<name>\S+)|"
             + @"references non-existent ((?<secret>secret)|config) key: (?<key>[\w.-]+)",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+        RegexOptions.ExplicitCapture
     )]
     private static partial Regex MissingObjectPattern();
 }

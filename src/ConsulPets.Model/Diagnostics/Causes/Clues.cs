@@ -25,11 +25,10 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     public bool IsVolumeExpanding => set.Claims.Any(static claim => claim.IsGrowing);
 
     /// <summary>The servers that have run for a minute, and have not been healthy for as long.</summary>
-    public ObservedPod[] PersistentlyUnhealthyPods => [.. set.Pods.Where(IsPersistentlyUnhealthy)];
+    public ObservedPod[] PersistentlyUnhealthyPods => set.FindPods(IsPersistentlyUnhealthy);
 
-    public static string[] GetNames(IEnumerable<ObservedPod> pods) => [.. pods.Select(static pod => pod.Name)];
-
-    public static string FormatNames(IEnumerable<ObservedPod> pods) => Phrases.List(GetNames(pods));
+    public bool HasRunForAMinute(ObservedPod pod) =>
+        pod is { Running: true, Deleting: false } && IsAtLeastAMinuteAgo(pod.RunningSince);
 
     public bool IsAtLeastAMinuteAgo(DateTimeOffset? time) =>
         time is not null && set.ObservedAt - time.Value >= LeaderDiagnosis.MaxElectionTime;
@@ -66,13 +65,16 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
         set.Consul is { HasLeader: false }
         || (set.Consul is { Health: not null, FilteredByAcls: false } && FindHealth(pod) is not { Healthy: true });
 
+    /// <summary>Returns whether Kubernetes or Consul reports that a server does not work, while it should.</summary>
+    public bool HasTrouble(ObservedPod pod) => !pod.Deleting && (!pod.Ready || IsUnhealthy(pod));
+
     /// <summary>Returns the Pods of a cause. Those are all Pods if it names none.</summary>
     public ObservedPod[] GetAffectedPods(Cause cause) =>
-        [.. set.Pods.Where(pod => cause.Servers.Count == 0 || cause.Servers.Contains(pod.Name))];
+        set.FindPods(pod => cause.Servers.Count == 0 || cause.Servers.Contains(pod.Name));
 
     /// <summary>Returns the servers that work, and that a cause does not name.</summary>
     public ObservedPod[] GetHealthyPods(Cause cause) =>
-        [.. set.Pods.Where(pod => HasLeader && pod.Ready && !IsUnhealthy(pod) && !cause.Servers.Contains(pod.Name))];
+        set.FindPods(pod => HasLeader && pod.Ready && !IsUnhealthy(pod) && !cause.Servers.Contains(pod.Name));
 
     public ObservedMember? FindMember(ObservedPod pod) => matcher.FindMember(pod);
 
@@ -83,11 +85,7 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
 
     private bool IsPersistentlyUnhealthy(ObservedPod pod)
     {
-        if (
-            pod is not { Running: true, Deleting: false }
-            || !IsAtLeastAMinuteAgo(pod.RunningSince)
-            || PetSetHealth.LacksOnlyVote(set, pod)
-        )
+        if (!HasRunForAMinute(pod) || PetSetHealth.LacksOnlyVote(set, pod))
         {
             return false;
         }

@@ -60,28 +60,20 @@ internal static class ConsulCauses
             return null;
         }
 
-        ObservedMember[] joinedServers =
-        [
-            .. clues.Set.Consul!.Members.Where(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            ),
-        ];
-        int?[] bootstrapExpectValues =
-        [
-            .. joinedServers.Select(static member => member.BootstrapExpect).Distinct().Order(),
-        ];
-        bool canBootstrap = bootstrapExpectValues is [int commonValue] && commonValue <= joinedServers.Length;
-        if (joinedServers.Length < clues.Workload.Replicas || canBootstrap)
+        IReadOnlyList<ObservedMember> joinedServers = clues.Set.Consul!.LiveServers;
+        int?[] expectedCounts = [.. joinedServers.Select(static member => member.BootstrapExpect).Distinct().Order()];
+        bool canBootstrap = expectedCounts is [int commonValue] && commonValue <= joinedServers.Count;
+        if (joinedServers.Count < clues.Workload.Replicas || canBootstrap)
         {
             return null;
         }
 
         string values = string.Join(
             " or ",
-            bootstrapExpectValues.Select(static value => value is null ? "not set" : $"{value}")
+            expectedCounts.Select(static count => count is null ? "not set" : $"{count}")
         );
         string detail =
-            $"The first election cannot take place: the set has {Phrases.Count(joinedServers.Length, "server")}, "
+            $"The first election cannot take place: the set has {Phrases.Count(joinedServers.Count, "server")}, "
             + $"and 'bootstrap_expect' is {values}.";
         return new Cause(CauseKind.BootstrapIncomplete, "Leader", detail, [])
         {
@@ -128,12 +120,7 @@ internal static class ConsulCauses
             : null;
 
         Cause CreateCause(string problem, string remedy) =>
-            new(
-                CauseKind.ApiNotReachable,
-                "Consul",
-                $"The API of {Clues.FormatNames(pods)} {problem}.",
-                Clues.GetNames(pods)
-            )
+            new(CauseKind.ApiNotReachable, "Consul", $"The API of {pods.FormatNames()} {problem}.", pods.GetNames())
             {
                 Remedy = remedy,
 
@@ -152,17 +139,8 @@ internal static class ConsulCauses
 
     public static Cause? FindIsolatedServers(Clues clues)
     {
-        if (MemberChecks.CheckIsolatedServers(clues.Set) is not { } verdict)
-        {
-            return null;
-        }
-
-        return new Cause(CauseKind.NotConnected, "Members", verdict.Detail, verdict.Target)
-        {
-            Fix = verdict.Fix,
-            IsVague = true,
-            CanFollowChange = true,
-        };
+        Cause? cause = MemberChecks.CheckIsolatedServers(clues.Set)?.ToCause(CauseKind.NotConnected, "Members");
+        return cause is null ? null : cause with { IsVague = true, CanFollowChange = true };
     }
 
     /// <summary>
@@ -180,8 +158,8 @@ internal static class ConsulCauses
             return null;
         }
 
-        string detail = $"Gossip reports {Clues.FormatNames(pods)} as leaving, although Consul still runs.";
-        return new Cause(CauseKind.ReportedAsLeaving, "Members", detail, Clues.GetNames(pods))
+        string detail = $"Gossip reports {pods.FormatNames()} as leaving, although Consul still runs.";
+        return new Cause(CauseKind.ReportedAsLeaving, "Members", detail, pods.GetNames())
         {
             Remedy = "A repair corrects this status without a restart.",
             Fix = new Suggestion.Repair(),
@@ -210,13 +188,11 @@ internal static class ConsulCauses
         };
     }
 
-    public static Cause? FindDuplicateName(Clues clues) =>
-        MemberChecks.FindDuplicateName(clues.Set) is { } verdict
-            ? new Cause(CauseKind.DuplicateNodeName, "NodeNames", verdict.Detail, verdict.Target)
-            {
-                Occurrence = clues.Now,
-            }
-            : null;
+    public static Cause? FindDuplicateName(Clues clues)
+    {
+        Cause? cause = MemberChecks.FindDuplicateName(clues.Set)?.ToCause(CauseKind.DuplicateNodeName, "NodeNames");
+        return cause is null ? null : cause with { Occurrence = clues.Now };
+    }
 
     public static Cause? FindDuplicateId(Clues clues)
     {
@@ -229,7 +205,7 @@ internal static class ConsulCauses
             return null;
         }
 
-        ObservedPod[] copies = [.. clues.Set.Pods.Where(pod => ServerMatcher.HasCopiedId(clues.Set, pod.Name))];
+        ObservedPod[] copies = clues.Set.FindPods(pod => ServerMatcher.HasCopiedId(clues.Set, pod.Name));
         (string remedy, Suggestion? fix) = copies switch
         {
             [] when !duplicates.Any(static server => server.HasData) => (
@@ -246,12 +222,9 @@ internal static class ConsulCauses
             ),
         };
         string[] names = [.. duplicates.Select(static server => server.Pod)];
-        return new Cause(
-            CauseKind.DuplicateNodeId,
-            "NodeIds",
-            $"{string.Join(" and ", names)} have the same node ID {duplicates.Key}, so only one of them can join.",
-            names
-        )
+        string detail =
+            $"{string.Join(" and ", names)} have the same node ID {duplicates.Key}, so only one of them can join.";
+        return new Cause(CauseKind.DuplicateNodeId, "NodeIds", detail, names)
         {
             Remedy = remedy,
             Fix = fix,
@@ -278,22 +251,17 @@ internal static class ConsulCauses
     /// <summary>Only a server that tries to write logs an error, and without a leader, that is rare.</summary>
     public static Cause? FindFullDisk(Clues clues)
     {
-        ObservedPod[] pods =
-        [
-            .. clues.Set.Pods.Where(pod => clues.Evidence.Disks.Any(disk => disk.Pod == pod.Name && disk.IsFull)),
-        ];
+        ObservedPod[] pods = clues.Set.FindPods(pod =>
+            clues.Evidence.Disks.Any(disk => disk.Pod == pod.Name && disk.IsFull)
+        );
         if (pods.Length == 0)
         {
             return null;
         }
 
         (string remedy, Suggestion? fix) = Remedies.SuggestMoreSpace(clues, pods);
-        return new Cause(
-            CauseKind.VolumeFull,
-            "Disk",
-            $"{Clues.FormatNames(pods)} cannot write, because the volume is full: no space left on device.",
-            Clues.GetNames(pods)
-        )
+        string detail = $"{pods.FormatNames()} cannot write, because the volume is full: no space left on device.";
+        return new Cause(CauseKind.VolumeFull, "Disk", detail, pods.GetNames())
         {
             Remedy = remedy,
             Fix = fix,

@@ -28,22 +28,15 @@ internal static partial class ContainerCauses
         (ObservedPod pod, ObservedContainer container) = kills[0];
         if (WasResizedAfterExit(pod, container))
         {
-            return new Cause(
-                CauseKind.OutOfMemory,
-                "Memory",
-                $"{DescribeContainers(pod, container, [pod.Name])} was killed "
-                    + "before its memory limit changed (OOMKilled).",
-                [pod.Name]
-            )
+            string subject = DescribeContainers(pod, container, [pod.Name]);
+            string earlierKill = $"{subject} was killed before its memory limit changed (OOMKilled).";
+            return new Cause(CauseKind.OutOfMemory, "Memory", earlierKill, [pod.Name])
             {
                 Remedy = "Kubernetes starts the container with the new limit within five minutes.",
             };
         }
 
-        string[] names =
-        [
-            .. kills.Where(kill => kill.Container.Name == container.Name).Select(static kill => kill.Pod.Name),
-        ];
+        string[] names = GetPodNames(kills.Where(kill => kill.Container.Name == container.Name));
         string verb = names.Length == 1 ? "was" : "were";
         string detail = $"{DescribeContainers(pod, container, names)} {verb} {DescribeKill(container.MemoryLimit)}.";
         (string remedy, Suggestion? fix) = Remedies.SuggestMoreMemory(clues, pod, container);
@@ -85,12 +78,9 @@ internal static partial class ContainerCauses
 
         (ObservedPod pod, ObservedContainer container) = crashes[0];
         int exitCode = container.End!.Code;
-        string[] names =
-        [
-            .. crashes
-                .Where(crash => crash.Container.Name == container.Name && crash.Container.End!.Code == exitCode)
-                .Select(static crash => crash.Pod.Name),
-        ];
+        string[] names = GetPodNames(
+            crashes.Where(crash => crash.Container.Name == container.Name && crash.Container.End!.Code == exitCode)
+        );
         IReadOnlyList<LogLine> lines = clues.GetLog(pod, container.Name).Lines;
         ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, container, lines);
         string? signal = probeFailure is null ? DescribeSignal(exitCode, lines) : null;
@@ -231,6 +221,9 @@ internal static partial class ContainerCauses
         return $"The {noun} '{container.Name}' of {Phrases.List(podNames)}";
     }
 
+    private static string[] GetPodNames(IEnumerable<PodContainer> failures) =>
+        failures.Select(static failure => failure.Pod).GetNames();
+
     private static DateTimeOffset GetLastExitTime(PodContainer[] failures) =>
         failures.Max(static failure => failure.Container.End!.Finished);
 
@@ -243,7 +236,7 @@ internal static partial class ContainerCauses
             select new PodContainer(pod, container),
         ];
 
-    [GeneratedRegex("Graceful shutdown disabled|Gracefully shutting down agent", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("Graceful shutdown disabled|Gracefully shutting down agent")]
     private static partial Regex CaughtSignalPattern();
 
     private sealed record PodContainer(ObservedPod Pod, ObservedContainer Container);

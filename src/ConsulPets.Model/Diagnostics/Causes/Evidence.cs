@@ -128,10 +128,10 @@ internal sealed partial record LogLine(ConsulLogLevel Level, string Text, DateTi
     /// <summary>Returns the text without the stack trace that follows a panic, or an error of consul-k8s.</summary>
     public static string RemoveStack(string text) => StackPattern().Replace(text, string.Empty);
 
-    [GeneratedRegex(@" (goroutine \d+ |\S+/\S+ \S+\.go:\d+( |$)).*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@" (goroutine \d+ |\S+/\S+ \S+\.go:\d+( |$)).*")]
     private static partial Regex StackPattern();
 
-    [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@" [\w-]+=.*")]
     private static partial Regex FieldsPattern();
 }
 

@@ -10,26 +10,17 @@ internal sealed partial class LastChange
         DataEvidence.HasWorked(clues.Set) ? verb : $"If the set worked before that change, {verb.ToLowerInvariant()}";
 
     private Cause WithoutRollback() =>
-        cause.Fix is Suggestion.Undo
-            ? cause with
-            {
-                Fix = new Suggestion.Show($"kubectl describe pod {affectedPods[0].Name}"),
-            }
-            : cause;
+        cause.Fix is Suggestion.Undo ? cause with { Fix = Suggestion.DescribePod(affectedPods[0].Name) } : cause;
 
     private Cause SuggestTemplate(ObservedPod[] pods)
     {
-        string verb = pods.Length == 1 ? "has" : "have";
-        string fact =
-            "The Pod template has changed in the meantime, "
-            + $"but {Clues.FormatNames(pods)} still {verb} an older revision.";
-        return SuggestRestart(fact, pods);
+        string subject = Phrases.ListWithVerb(pods.GetNames(), "still has", "still have");
+        return SuggestRestart($"The Pod template has changed in the meantime, but {subject} an older revision.", pods);
     }
 
     private Cause SuggestRestart(string fact, ObservedPod[] pods)
     {
-        string remedy =
-            $"If that change corrects the problem, {Clues.FormatNames(pods)} must restart to get the change.";
+        string remedy = $"If that change corrects the problem, {pods.FormatNames()} must restart to get the change.";
         Suggestion? fix = Remedies.SuggestNewPods(clues, pods);
         bool isEmptySet = DataEvidence.IsEmpty(clues.Set, clues.Workload.Operation?.EmptyAt);
         if (isEmptySet && pods.Any(outdatedPods.Contains) && fix is not Suggestion.Undo)
@@ -76,7 +67,7 @@ internal sealed partial class LastChange
             return "An update cannot ask the servers, so follow 'Rolling out a change yourself' in docs/updates.md.";
         }
 
-        string deletion = new Suggestion.DeletePods(Clues.GetNames(pods)).ToCommandText(clues.Workload);
+        string deletion = new Suggestion.DeletePods(pods.GetNames()).ToCommandText(clues.Workload);
         string? pause = clues.Workload.Partition > 0 ? "set the rollout's partition to 0, and " : null;
         return $"An update cannot ask the servers, so {pause}run: {deletion}";
     }
@@ -147,7 +138,7 @@ internal sealed partial class LastChange
         ObservedPod[] otherRunningPods = [.. clues.Set.Pods.Where(static pod => pod.Running).Except(affectedPods)];
         string? restartWarning =
             isInFiles && otherRunningPods.Length > 0
-                ? $" Until then, do not restart {Clues.FormatNames(otherRunningPods)}."
+                ? $" Until then, do not restart {otherRunningPods.FormatNames()}."
                 : null;
         return explainedCause with
         {

@@ -76,13 +76,8 @@ internal sealed partial class LastChange(Clues clues, Cause cause)
             return WithoutRollback();
         }
 
-        Cause explainedCause =
-            suspects.Length == 0
-                ? cause
-                : cause with
-                {
-                    Facts = [.. cause.Facts, $"Before that, {Describe(suspects)}."],
-                };
+        string[] facts = suspects.Length == 0 ? [] : [$"Before that, {Describe(suspects)}."];
+        Cause explainedCause = cause with { Facts = [.. cause.Facts, .. facts] };
         return HasBetterFixThanRollback ? explainedCause : SuggestRevert(explainedCause, suspects);
     }
 

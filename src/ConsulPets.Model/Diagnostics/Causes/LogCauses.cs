@@ -11,26 +11,21 @@ internal static class LogCauses
     /// </summary>
     public static Cause? FindTooOldData(Clues clues)
     {
-        ObservedPod[] pods =
-        [
-            .. clues.Set.Pods.Where(pod =>
-                pod is { Deleting: false } && (!pod.Ready || clues.IsUnhealthy(pod)) && RefusesOldData(pod)
-            ),
-        ];
+        ObservedPod[] pods = clues.Set.FindPods(pod => clues.HasTrouble(pod) && RefusesOldData(pod));
         if (pods.Length == 0)
         {
             return null;
         }
 
-        var restart = new Suggestion.Restart(Clues.GetNames(pods));
+        var restart = new Suggestion.Restart(pods.GetNames());
         bool canRestartNow = SuggestionRules.FindRefusal(restart, clues.Set) is null;
         string detail =
-            $"{Clues.FormatNames(pods)} cannot start, because the data is older than 'server_rejoin_age_max', "
+            $"{pods.FormatNames()} cannot start, because the data is older than 'server_rejoin_age_max', "
             + "which is 7 days by default.";
         string? laterStep = canRestartNow
             ? null
             : $" When Consul has exited, which takes a minute, run: {restart.ToCommandText(clues.Workload)}";
-        return new Cause(CauseKind.DataTooOld, "Pods", detail, Clues.GetNames(pods))
+        return new Cause(CauseKind.DataTooOld, "Pods", detail, pods.GetNames())
         {
             Remedy =
                 "Do not delete the data, although the log advises it. "
@@ -61,28 +56,21 @@ internal static class LogCauses
 
     private static Cause? FindByComparison(Clues clues, KnownLine knownLine)
     {
-        if (knownLine.ComparedSetting is null || clues.PersistentlyUnhealthyPods.Length == 0)
+        if (knownLine.ComparedSetting is not { } setting || clues.PersistentlyUnhealthyPods is not [_, ..] suspects)
         {
             return null;
         }
 
-        var suspectedCause = new Cause(
-            knownLine.Kind,
-            knownLine.Check,
-            string.Empty,
-            Clues.GetNames(clues.PersistentlyUnhealthyPods)
-        );
-        SetupDifference? difference = new ServerComparison(clues, suspectedCause).FindDifference(
-            knownLine.ComparedSetting
-        );
+        var suspectedCause = new Cause(knownLine.Kind, knownLine.Check, string.Empty, suspects.GetNames());
+        SetupDifference? difference = new ServerComparison(clues, suspectedCause).FindDifference(setting);
         if (difference is null)
         {
             return null;
         }
 
-        ObservedPod[] pods = [.. clues.Set.Pods.Where(pod => difference.Servers.Contains(pod.Name))];
+        ObservedPod[] pods = clues.Set.FindPods(pod => difference.Servers.Contains(pod.Name));
         string proof =
-            knownLine.ComparedSetting == ServerComparison.GossipKey
+            setting == ServerComparison.GossipKey
                 ? "A comparison of the keyrings confirms this."
                 : $"{pods[0].Name} reports that its {difference.DescribeDeviation()}.";
         return CreateCause(clues, knownLine, pods, proof) with { Occurrence = clues.Now };
@@ -94,24 +82,17 @@ internal static class LogCauses
         IEnumerable<ObservedPod> suspects = knownLine.CanBeTransient
             ? clues.PersistentlyUnhealthyPods
             : clues.Set.Pods.Where(pod =>
-                !pod.Deleting && (!pod.Ready || clues.IsUnhealthy(pod) || knownLine.Kind == CauseKind.VolumeFull)
+                knownLine.Kind == CauseKind.VolumeFull ? !pod.Deleting : clues.HasTrouble(pod)
             );
-        ObservedPod[] pods =
-        [
-            .. suspects.Where(pod =>
-                knownLine.FindLastMatch(clues.GetLog(pod)) is not null && !knownLine.IsRuledOut(clues, pod)
-            ),
-        ];
+        ObservedPod[] pods = [.. suspects.Where(pod => FindLine(pod) is not null && !knownLine.IsRuledOut(clues, pod))];
         if (pods is not [var firstPod, ..])
         {
             return null;
         }
 
         DateTimeOffset lastOccurrence =
-            knownLine.Kind == CauseKind.DataDamaged
-                ? clues.Now
-                : pods.Max(pod => knownLine.FindLastMatch(clues.GetLog(pod))!.Time);
-        LogLine line = knownLine.FindLastMatch(clues.GetLog(firstPod))!;
+            knownLine.Kind == CauseKind.DataDamaged ? clues.Now : pods.Max(pod => FindLine(pod)!.Time);
+        LogLine line = FindLine(firstPod)!;
         bool canResolveItself =
             knownLine.CanBeTransient || (clues.IsVolumeExpanding && knownLine.Kind != CauseKind.DataDamaged);
         return CreateCause(clues, knownLine, pods, $"{firstPod.Name} logs: {LogTail.Quote(line.Text)}") with
@@ -119,17 +100,15 @@ internal static class LogCauses
             Occurrence = canResolveItself ? null : lastOccurrence,
             IsVague = knownLine.CanBeTransient,
         };
+
+        LogLine? FindLine(ObservedPod pod) => knownLine.FindLastMatch(clues.GetLog(pod));
     }
 
     private static Cause CreateCause(Clues clues, KnownLine knownLine, ObservedPod[] pods, string proof)
     {
         (string remedy, Suggestion? fix) = knownLine.SuggestRemedy(clues, pods);
-        return new(
-            knownLine.Kind,
-            knownLine.Check,
-            $"{Clues.FormatNames(pods)} {knownLine.Problem}. {proof}",
-            Clues.GetNames(pods)
-        )
+        string detail = $"{pods.FormatNames()} {knownLine.Problem}. {proof}";
+        return new(knownLine.Kind, knownLine.Check, detail, pods.GetNames())
         {
             Remedy = remedy,
             Fix = fix ?? PodChecks.SuggestLogs(clues.Workload, pods[0]),

@@ -63,12 +63,8 @@ internal static partial class PodCauses
                 : "Repair Consul's injector, or exclude this namespace from its webhook.";
         }
 
-        var cause = new Cause(
-            CauseKind.PodRejected,
-            "Pods",
-            $"Kubernetes rejects the Pod: {Phrases.EndWithPeriod(reason)}",
-            []
-        )
+        string detail = $"Kubernetes rejects the Pod: {Phrases.EndWithPeriod(reason)}";
+        var cause = new Cause(CauseKind.PodRejected, "Pods", detail, [])
         {
             Remedy = remedy,
             Fix = new Suggestion.Show($"kubectl describe {kind}/{workload.Name}"),
@@ -112,13 +108,10 @@ internal static partial class PodCauses
     public static Cause? FindUnschedulablePods(Clues clues)
     {
         // While the scheduler waits for a volume, the Pod shows no reason.
-        ObservedPod[] pods =
-        [
-            .. clues.Set.Pods.Where(pod =>
-                pod is { Node: null, Deleting: false }
-                && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsOverdue(clues, pod))
-            ),
-        ];
+        ObservedPod[] pods = clues.Set.FindPods(pod =>
+            pod is { Node: null, Deleting: false }
+            && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsOverdue(clues, pod))
+        );
         if (pods is not [var pod, ..])
         {
             return null;
@@ -133,12 +126,8 @@ internal static partial class PodCauses
                 [pod],
                 "If that node or zone does not return, the server needs a new volume."
             );
-            return new Cause(
-                CauseKind.VolumeOnOtherNode,
-                "Pods",
-                $"The volume of {pod.Name} is bound to a node or zone that is not available: {reason}",
-                [pod.Name]
-            )
+            string conflict = $"The volume of {pod.Name} is bound to a node or zone that is not available: {reason}";
+            return new Cause(CauseKind.VolumeOnOtherNode, "Pods", conflict, [pod.Name])
             {
                 Remedy = remedy,
                 Fix = fix,
@@ -154,9 +143,9 @@ internal static partial class PodCauses
         }
 
         string state = pod.PhaseDetail is null
-            ? $"Kubernetes has not scheduled {Clues.FormatNames(pods)}."
-            : $"No node accepts {Clues.FormatNames(pods)}: {reason}";
-        var cause = new Cause(CauseKind.Unschedulable, "Pods", state, Clues.GetNames(pods)) { CanFollowChange = true };
+            ? $"Kubernetes has not scheduled {pods.FormatNames()}."
+            : $"No node accepts {pods.FormatNames()}: {reason}";
+        var cause = new Cause(CauseKind.Unschedulable, "Pods", state, pods.GetNames()) { CanFollowChange = true };
         if (claimEvent is not null)
         {
             return cause with
@@ -223,14 +212,10 @@ internal static partial class PodCauses
         {
             if (FindWaitReason(clues, pod) is { } reason)
             {
-                return new Cause(
-                    CauseKind.PodCannotStart,
-                    "Pods",
-                    $"{pod.Name} cannot start: {LogTail.Quote(reason)}",
-                    [pod.Name]
-                )
+                string detail = $"{pod.Name} cannot start: {LogTail.Quote(reason)}";
+                return new Cause(CauseKind.PodCannotStart, "Pods", detail, [pod.Name])
                 {
-                    Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
+                    Fix = Suggestion.DescribePod(pod.Name),
                     IsVague = true,
                     CanFollowChange = true,
                 };
@@ -243,21 +228,16 @@ internal static partial class PodCauses
     /// <summary>Finds Pods that are not ready, although their servers are healthy.</summary>
     public static Cause? FindFailingProbe(Clues clues)
     {
-        if (clues.Set.Consul?.Health is null)
-        {
-            return null;
-        }
-
         ObservedPod[] pods = [.. clues.PersistentlyUnhealthyPods.Where(pod => !clues.IsUnhealthy(pod))];
-        if (pods.Length == 0)
+        if (clues.Set.Consul?.Health is null || pods.Length == 0)
         {
             return null;
         }
 
         ObservedWarning? probeEvent = clues.FindWarning(pods[0].Name, static warning => warning.Reason == "Unhealthy");
         string detail =
-            $"Consul is healthy, but a readiness probe of {Clues.FormatNames(pods)} fails." + QuoteEvent(probeEvent);
-        return new Cause(CauseKind.ProbeFails, "Pods", detail, Clues.GetNames(pods))
+            $"Consul is healthy, but a readiness probe of {pods.FormatNames()} fails." + QuoteEvent(probeEvent);
+        return new Cause(CauseKind.ProbeFails, "Pods", detail, pods.GetNames())
         {
             Fix = Suggestion.ShowFacts(clues.Workload.Name),
             IsVague = true,
@@ -367,21 +347,20 @@ internal static partial class PodCauses
         return isOverdue ? warning?.Message : null;
     }
 
-    [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity")]
     private static partial Regex VolumeConflictPattern();
 
-    [GeneratedRegex("not found|manifest unknown|InvalidImageName", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("not found|manifest unknown|InvalidImageName")]
     private static partial Regex UnknownImagePattern();
 
     // A missing ServiceAccount or a webhook that is down also keeps Kubernetes from creating a Pod.
-    [GeneratedRegex("quota|violates|denied|usage per|ratio per", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("quota|violates|denied|usage per|ratio per")]
     private static partial Regex PolicyPattern();
 
     // With one of these reasons, the node of the volume can still exist and accept the Pod later.
     [GeneratedRegex(
         @"unschedulable|Insufficient|Too many|taint(?! \{node-role\.kubernetes\.io/)|"
-            + "Pod's node affinity|anti-affinity|topology spread|free ports|volume count",
-        RegexOptions.CultureInvariant
+            + "Pod's node affinity|anti-affinity|topology spread|free ports|volume count"
     )]
     private static partial Regex TemporaryObstaclePattern();
 }

@@ -12,12 +12,7 @@ internal static partial class RaftCauses
     /// <summary>Finds servers that are alive in gossip, and whose present Raft address fails again and again.</summary>
     public static Cause? FindBlockedPort(Clues clues)
     {
-        ObservedPod[] runningPods =
-        [
-            .. clues.Set.Pods.Where(pod =>
-                pod is { Running: true, Deleting: false } && clues.IsAtLeastAMinuteAgo(pod.RunningSince)
-            ),
-        ];
+        ObservedPod[] runningPods = clues.Set.FindPods(clues.HasRunForAMinute);
         var blockedServers = new List<(ObservedPod Pod, ObservedMember Member, LogLine Line)>();
         foreach (ObservedPod target in runningPods)
         {
@@ -35,12 +30,8 @@ internal static partial class RaftCauses
             IEnumerable<ObservedPod> sources = runningPods.Where(source =>
                 source != target && (clues.IsUnhealthy(source) || clues.IsUnhealthy(target))
             );
-            LogLine[] failures =
-            [
-                .. sources
-                    .SelectMany(source => clues.GetLog(source).Lines)
-                    .Where(line => IsConnectionError(line, address)),
-            ];
+            IEnumerable<LogLine> lines = sources.SelectMany(source => clues.GetLog(source).Lines);
+            LogLine[] failures = [.. lines.Where(line => IsConnectionError(line, address))];
             if (failures.Length >= 3)
             {
                 blockedServers.Add((target, member, failures.MaxBy(static line => line.Time)!));
@@ -54,7 +45,7 @@ internal static partial class RaftCauses
         ObservedPod[] pods = [.. blockedServers.Select(static server => server.Pod)];
         string detail =
             $"Gossip works, but connections to port {firstServer.Member.Tags["port"]} of "
-            + $"{Clues.FormatNames(pods)} fail: {LogTail.Quote(firstServer.Line.Text)}";
+            + $"{pods.FormatNames()} fail: {LogTail.Quote(firstServer.Line.Text)}";
         return new Cause(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
         {
             Remedy = "The servers must reach each other on this TCP port.",
@@ -87,12 +78,7 @@ internal static partial class RaftCauses
         string remedy = FindExceededTrailingLogs(clues.Set, firstServer.Name) is null
             ? "The reason is not known. "
             : "Reduce the writes, or raise 'raft_trailing_logs'. ";
-        return new Cause(
-            CauseKind.FallsBehind,
-            "CatchUp",
-            DescribeLag(clues.Set, firstServer.Name)!,
-            Clues.GetNames(pods)
-        )
+        return new Cause(CauseKind.FallsBehind, "CatchUp", DescribeLag(clues.Set, firstServer.Name)!, pods.GetNames())
         {
             Remedy = remedy + "Do not restart the server.",
             Fix = Suggestion.ShowFacts(clues.Workload.Name),
@@ -140,10 +126,7 @@ internal static partial class RaftCauses
         bool hasFailed = clues.Set.Consul!.Members.Any(member =>
             member.Status == ConsulMemberStatus.Failed && verdict.Target.Contains(member.Name)
         );
-        return new Cause(CauseKind.StalePeers, hasFailed ? "Members" : "RaftPeers", verdict.Detail, verdict.Target)
-        {
-            Fix = verdict.Fix,
-        };
+        return verdict.ToCause(CauseKind.StalePeers, hasFailed ? "Members" : "RaftPeers");
     }
 
     private static ObservedServer? FindLeader(PetSetObservation set) =>
@@ -177,7 +160,7 @@ internal static partial class RaftCauses
     // dial tcp 10.244.3.2:0->10.244.2.2:8300: connect: connection refused
     [GeneratedRegex(
         @"dial tcp (\S+->)?(?<to>\S+): |->(?<to>\S+): (read|write): connection reset",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+        RegexOptions.ExplicitCapture
     )]
     private static partial Regex ConnectionErrorPattern();
 }

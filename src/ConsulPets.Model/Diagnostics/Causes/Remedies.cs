@@ -187,12 +187,12 @@ internal static class Remedies
             && getsTemplate
         )
         {
-            return new Suggestion.DeletePods(Clues.GetNames(pods));
+            return new Suggestion.DeletePods(pods.GetNames());
         }
 
         if (!isOutdated)
         {
-            return new Suggestion.Restart(Clues.GetNames(pods));
+            return new Suggestion.Restart(pods.GetNames());
         }
 
         return clues.Workload.Operation is { Kind: OperationKind.Undo }

@@ -42,7 +42,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     /// </summary>
     public SetupDifference? FindDifference(SetupKey key)
     {
-        ObservedPod[] podsWithValue = [.. clues.Set.Pods.Where(pod => valuesByPod[pod.Name].ContainsKey(key))];
+        ObservedPod[] podsWithValue = clues.Set.FindPods(pod => valuesByPod[pod.Name].ContainsKey(key));
         ILookup<string, ObservedPod> podsByValue = podsWithValue.ToLookup(pod => valuesByPod[pod.Name][key]);
         IGrouping<string, ObservedPod>? baseline = podsByValue.FirstOrDefault(IsBaseline);
         if (baseline is null)
@@ -64,7 +64,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             key.Group == SetupKey.Configuration && baseline.Count() < 2 && podsByValue[value].Count() < 2;
         return canBePerServerSetting
             ? null
-            : new SetupDifference(key, baseline.Key, value) { Servers = Clues.GetNames(podsByValue[value]) };
+            : new SetupDifference(key, baseline.Key, value) { Servers = podsByValue[value].GetNames() };
 
         bool IsBaseline(IGrouping<string, ObservedPod> group)
         {
@@ -80,6 +80,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     private static Dictionary<SetupKey, string> CollectValues(Clues clues, ObservedPod pod)
     {
         ObservedServer? server = clues.FindServer(pod);
+        IReadOnlyList<ObservedCertificate> certificates = clues.Evidence.Certificates;
+        int? liveServers = server?.Members.Count(static member => member.IsLiveServer);
         IEnumerable<(SetupKey Key, string? Value)> facts =
         [
             // The last change says more about a template than its revision does.
@@ -88,14 +90,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             (new("Consul version"), server?.Member?.Build),
             (Datacenter, server?.Member?.Datacenter),
             (GossipKey, clues.Evidence.GossipKeys.GetValueOrDefault(pod.Name)),
-            (
-                new("CA"),
-                clues.Evidence.Certificates.FirstOrDefault(certificate => certificate.Owner == pod.Name)?.Issuer
-            ),
-            (
-                new("number of live servers in gossip"),
-                server?.AliveMemberIds is null ? null : $"{server.Members.Count(IsLiveServer)}"
-            ),
+            (new("CA"), certificates.FirstOrDefault(certificate => certificate.Owner == pod.Name)?.Issuer),
+            (new("number of live servers in gossip"), server?.AliveMemberIds is null ? null : $"{liveServers}"),
             .. from setting in server?.Settings ?? new Dictionary<string, string>()
             where setting.Key is not ("Datacenter" or "Version")
             select (new SetupKey(SetupKey.Configuration, setting.Key), setting.Value),
@@ -103,21 +99,16 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         return facts
             .Where(static fact => fact.Value is not null)
             .ToDictionary(static fact => fact.Key, static fact => fact.Value!);
-
-        static bool IsLiveServer(ObservedMember member) =>
-            member is { IsServer: true, Status: ConsulMemberStatus.Alive };
     }
 
     // The most informative first: errors before warnings, and what repeats before what does not. The lack of a leader
     // explains nothing.
-    private static IEnumerable<(ObservedPod Pod, LogLine Line)> RankLines(
-        IEnumerable<(ObservedPod Pod, LogLine Line)> lines
-    ) =>
+    private static IEnumerable<PodLine> RankLines(IEnumerable<PodLine> lines) =>
         lines
             .Where(static entry =>
                 entry.Line.Level >= ConsulLogLevel.Warning && !SymptomPattern().IsMatch(entry.Line.Text)
             )
-            .GroupBy(static entry => entry.Line.NormalizedText)
+            .GroupBy(static entry => entry.Kind)
             .OrderByDescending(static group => (group.First().Line.Level, group.Count()))
             .Select(static group => group.Last());
 
@@ -136,10 +127,7 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             return null;
         }
 
-        string[] descriptions =
-        [
-            .. differences.Where(difference => difference.Servers.Contains(server)).Select(Describe),
-        ];
+        string[] descriptions = [.. differences.Where(item => item.Servers.Contains(server)).Select(Describe)];
         string? omittedNote =
             descriptions.Length > MaxDifferences
                 ? $", and {descriptions.Length - MaxDifferences} more values differ"
@@ -164,37 +152,23 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             ? $"At its start, {pod.Name} printed: {LogTail.Quote(listeners)}"
             : null;
 
-    private string? QuoteLocalResponse()
-    {
-        foreach (ObservedPod pod in affectedPods)
-        {
-            if (clues.Evidence.LocalApiResponses.TryGetValue(pod.Name, out string? response))
-            {
-                return $"A request to the API inside {pod.Name} gets: {LogTail.Quote(response)}";
-            }
-        }
-
-        return null;
-    }
+    private string? QuoteLocalResponse() =>
+        affectedPods.GetNames().FirstOrDefault(clues.Evidence.LocalApiResponses.ContainsKey) is { } pod
+            ? $"A request to the API inside {pod} gets: {LogTail.Quote(clues.Evidence.LocalApiResponses[pod])}"
+            : null;
 
     private string? QuoteAffectedLogs()
     {
-        HashSet<string> healthyServerLines =
-        [
-            .. GetLines(healthyPods).Select(static entry => entry.Line.NormalizedText),
-        ];
-        IEnumerable<(ObservedPod Pod, LogLine Line)> startupLines = affectedPods.SelectMany(pod =>
-            clues.GetLog(pod).Start.Select(line => (pod, line))
+        HashSet<string> healthyServerLines = [.. GetLines(healthyPods).Select(static entry => entry.Kind)];
+        IEnumerable<PodLine> startupLines = affectedPods.SelectMany(pod =>
+            clues.GetLog(pod).Start.Select(line => new PodLine(pod, line))
         );
-        (ObservedPod Pod, LogLine Line)[] recent = [.. RankLines(GetLines(affectedPods)).Where(IsWorthQuoting)];
-        IEnumerable<(ObservedPod Pod, LogLine Line)> onlyAtStart = RankLines(startupLines)
+        PodLine[] recent = [.. RankLines(GetLines(affectedPods)).Where(IsWorthQuoting)];
+        IEnumerable<PodLine> onlyAtStart = RankLines(startupLines)
             .Where(static entry =>
                 entry.Line.Level == ConsulLogLevel.Error || FailurePattern().IsMatch(entry.Line.Text)
             )
-            .Where(IsWorthQuoting)
-            .ExceptBy(recent.Select(static entry => entry.Line.NormalizedText), static entry =>
-                entry.Line.NormalizedText
-            );
+            .Where(entry => IsWorthQuoting(entry) && !recent.Any(other => other.Kind == entry.Kind));
 
         // The cause can be a single line of the start, which its symptoms must not displace.
         string? prefix = healthyPods.Length > 0 ? "Only " : null;
@@ -209,13 +183,11 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         ];
         return sentences.Length > 0 ? string.Join(' ', sentences) : null;
 
-        bool IsWorthQuoting((ObservedPod Pod, LogLine Line) entry)
+        bool IsWorthQuoting(PodLine entry)
         {
             // The healthy servers had the same warnings when they started.
             bool isStartWarning = cause.Kind == CauseKind.Crash && entry.Line.Level < ConsulLogLevel.Error;
-            return !isStartWarning
-                && !healthyServerLines.Contains(entry.Line.NormalizedText)
-                && IsNotQuotedYet(entry.Line.Text);
+            return !isStartWarning && !healthyServerLines.Contains(entry.Kind) && IsNotQuotedYet(entry.Line.Text);
         }
     }
 
@@ -303,8 +275,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     private bool IsNotQuotedYet(string text) =>
         !LogLine.Normalize(cause.Detail).Contains(LogLine.Normalize(LogTail.Quote(text)), StringComparison.Ordinal);
 
-    private IEnumerable<(ObservedPod Pod, LogLine Line)> GetLines(IEnumerable<ObservedPod> pods) =>
-        pods.SelectMany(pod => clues.GetLog(pod).Lines.Select(line => (pod, line)));
+    private IEnumerable<PodLine> GetLines(IEnumerable<ObservedPod> pods) =>
+        pods.SelectMany(pod => clues.GetLog(pod).Lines.Select(line => new PodLine(pod, line)));
 
     // Most warnings of a start are only notices about the configuration.
     [GeneratedRegex("fail|error|unable", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
@@ -317,4 +289,9 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex SymptomPattern();
+
+    private sealed record PodLine(ObservedPod Pod, LogLine Line)
+    {
+        public string Kind => Line.NormalizedText;
+    }
 }

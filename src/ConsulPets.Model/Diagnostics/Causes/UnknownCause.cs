@@ -10,17 +10,13 @@ internal static class UnknownCause
 
     public static Cause? FindForServers(Clues clues)
     {
-        ObservedPod[] pods =
-        [
-            .. clues.PersistentlyUnhealthyPods.Union(clues.Set.Pods.Where(pod => IsStuck(clues, pod))),
-        ];
+        ObservedPod[] pods = [.. clues.PersistentlyUnhealthyPods.Union(clues.Set.FindPods(pod => IsStuck(clues, pod)))];
         if (pods is not [var firstPod, ..])
         {
             return null;
         }
 
-        string verb = pods.Length == 1 ? "has" : "have";
-        string problem = $"{Clues.FormatNames(pods)} {verb} not been healthy {UnknownSuffix}";
+        string problem = $"{Phrases.ListWithVerb(pods.GetNames(), "has", "have")} not been healthy {UnknownSuffix}";
         (string check, string detail) = clues.Set switch
         {
             _ when !firstPod.Running => ("Pods", $"{problem} {PetSetHealth.DescribeUnreadyPod(firstPod)}."),
@@ -32,7 +28,7 @@ internal static class UnknownCause
             ),
             _ => (pods.Any(clues.IsUnhealthy) ? "Voters" : "Pods", problem),
         };
-        return CreateCause(clues, check, detail, Clues.GetNames(pods));
+        return CreateCause(clues, check, detail, pods.GetNames());
     }
 
     /// <summary>Finds trouble that belongs to no Pod.</summary>
@@ -50,12 +46,8 @@ internal static class UnknownCause
             && !WasPodJustDeleted(clues)
         )
         {
-            return CreateCause(
-                clues,
-                "Pods",
-                $"Kubernetes has created only {clues.Set.Pods.Count} of {workload.Replicas} Pods {UnknownSuffix}",
-                []
-            );
+            string shortage = $"Kubernetes has created only {clues.Set.Pods.Count} of {workload.Replicas} Pods";
+            return CreateCause(clues, "Pods", $"{shortage} {UnknownSuffix}", []);
         }
 
         // Each new leader starts Autopilot's times again.
@@ -64,19 +56,14 @@ internal static class UnknownCause
             return CreateCause(clues, "Leader", "The leader changes again and again, and the cause is not known.", []);
         }
 
-        string[] lostVoters = [.. FindLostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
+        string[] lostVoters = [.. FindLostVoters(clues).Select(static peer => peer.NameOrId)];
         if (lostVoters.Length == 0 || workload.HasOperation)
         {
             return null;
         }
 
-        string verb = lostVoters.Length == 1 ? "has" : "have";
-        return CreateCause(
-            clues,
-            "Voters",
-            $"{Phrases.List(lostVoters)} outside the set {verb} not been healthy {UnknownSuffix}",
-            lostVoters
-        );
+        string subject = Phrases.ListWithVerb(lostVoters, "outside the set has", "outside the set have");
+        return CreateCause(clues, "Voters", $"{subject} not been healthy {UnknownSuffix}", lostVoters);
     }
 
     /// <summary>Returns the voters that have no Pod in the set, and have not been healthy for a minute.</summary>
@@ -129,13 +116,10 @@ internal static class UnknownCause
             return false;
         }
 
-        int aliveCount = consul.Members.Count(static member =>
-            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-        );
         bool hasRecentFailure =
             consul.Health is not null
             && consul.Health.Any(server => !server.Healthy && !clues.IsAtLeastAMinuteAgo(server.StableSince));
-        return aliveCount > clues.Set.Pods.Count || hasRecentFailure;
+        return consul.LiveServers.Count > clues.Set.Pods.Count || hasRecentFailure;
     }
 
     // Returns whether a server has had enough time, and still does not run or gets no vote.

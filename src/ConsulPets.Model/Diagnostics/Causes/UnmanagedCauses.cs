@@ -88,14 +88,14 @@ internal static class UnmanagedCauses
         return (Remedy, new Suggestion.Configure($"kubectl set image {workload.Reference} {pod.Container}={newImage}"));
     }
 
-    private static Suggestion.Show ShowPod(ObservedPod pod)
+    private static Suggestion ShowPod(ObservedPod pod)
     {
         ObservedContainer? failedContainer = pod.Containers.FirstOrDefault(static container =>
             container is { Ready: false, Restarts: > 0, End.IsOutOfMemory: false }
         );
         if (failedContainer is null)
         {
-            return new Suggestion.Show($"kubectl describe pod {pod.Name}");
+            return Suggestion.DescribePod(pod.Name);
         }
 
         return new Suggestion.Show(

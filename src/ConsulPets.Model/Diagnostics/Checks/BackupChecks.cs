@@ -15,10 +15,7 @@ internal static class BackupChecks
         {
             return failure.IsDenied
                 ? subject.ReportUnreadable("the backups", failure)
-                : CheckVerdict.Warning(
-                    $"Cannot read the backups. {Phrases.EndWithPeriod(failure.RecommendedAction)}",
-                    null
-                );
+                : CheckVerdict.Warning($"Cannot read the backups. {Phrases.EndWithPeriod(failure.RecommendedAction)}");
         }
 
         if (schedules is not [{ } backups])
@@ -33,20 +30,20 @@ internal static class BackupChecks
         {
             return CheckVerdict
                 .Skipped($"Scheduled backups are disabled. {newestBackup}")
-                .Advise(string.Empty, new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow"));
+                .Advise(string.Empty, SuggestRun(subject));
         }
 
         CheckVerdict verdict = CheckLastRun(subject, backups, newestBackup);
         if (backups.PodRejection.TryGet(out BackupPodRejection? obstacle, out _))
         {
-            verdict = WithObstacle(subject, obstacle, verdict, newestBackup);
+            verdict = WithObstacle(subject, obstacle, verdict).Append(newestBackup);
         }
 
         if (backups.HarmsVault)
         {
             verdict = WithVaultWarning(subject, backups, verdict);
         }
-        verdict = verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
+        verdict = verdict.Append(backups.DescribeSettings());
         if (verdict.Result == CheckResult.Passed && backups.NewestTestedBackup is null)
         {
             verdict = verdict.Advise(string.Empty);
@@ -65,6 +62,10 @@ internal static class BackupChecks
             .NameUnread("whether the runs depend on Consul's injector", backups.InjectorAdvice);
     }
 
+    // This command also updates the image.
+    private static Suggestion.Configure SuggestRun(CheckSubject subject) =>
+        new($"Enable-ConsulBackup {subject.Name} -RunNow");
+
     // Only the user knows the storage.
     private static Suggestion.Configure SuggestUploads(CheckSubject subject) =>
         new(
@@ -73,21 +74,15 @@ internal static class BackupChecks
         );
 
     // The obstacle can be gone before the next run, so it only warns.
-    private static CheckVerdict WithObstacle(
-        CheckSubject subject,
-        BackupPodRejection obstacle,
-        CheckVerdict lastRun,
-        string newestBackup
-    )
+    private static CheckVerdict WithObstacle(CheckSubject subject, BackupPodRejection obstacle, CheckVerdict lastRun)
     {
         string remedy = obstacle.CanFit
             ? "Schedule the backups again, so that their Pod fits."
             : "Fix that quota, policy, or webhook, then run Enable-ConsulBackup with -RunNow.";
-        return new CheckVerdict(
-            lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
-            $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {remedy} {newestBackup}",
-            obstacle.CanFit ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow") : null,
-            []
+        return CheckVerdict.Fault(
+            fails: lastRun.Result == CheckResult.Failed,
+            $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {remedy}",
+            obstacle.CanFit ? SuggestRun(subject) : null
         );
     }
 
@@ -97,30 +92,26 @@ internal static class BackupChecks
             ? $"{controller} applies the CronJob, so pause that controller, run Enable-ConsulBackup, "
                 + "and commit the new CronJob to Git."
             : "Update the CronJob.";
-        return new CheckVerdict(
-            lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
+        return CheckVerdict.Fault(
+            fails: lastRun.Result == CheckResult.Failed,
             $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. "
                 + "Each run can replace the signing certificate of the service mesh in Vault, so that new "
                 + $"certificates are rejected. {remedy} "
                 + $"Then follow 'Proxies reject new certificates' in docs/runbooks/mesh-ca.md. {lastRun.Detail}",
-            backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null,
-            []
+            backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null
         );
     }
 
     private static CheckVerdict CheckLastRun(CheckSubject subject, ObservedBackups backups, string newestBackup)
     {
-        // This command also updates the image.
-        var fix = new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow");
+        Suggestion fix = SuggestRun(subject);
         if (backups.Report?.Problem is { } problem)
         {
-            CheckResult result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
-            return new CheckVerdict(
-                result,
+            return CheckVerdict.Fault(
+                fails: backups.Schedule.Destination is not null,
                 $"The last backup failed. {Phrases.EndWithPeriod(problem)} {newestBackup} "
                     + "After you have corrected the error, run Enable-ConsulBackup with -RunNow.",
-                Suggestion.ShowFacts(subject.Name),
-                []
+                Suggestion.ShowFacts(subject.Name)
             );
         }
 

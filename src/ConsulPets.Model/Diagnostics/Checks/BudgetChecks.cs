@@ -17,12 +17,7 @@ internal static class BudgetChecks
         }
 
         IReadOnlyList<ObservedBudget> allBudgets = subject.Get(SetEvidence.Budgets).Items;
-        ObservedBudget[] budgets =
-        [
-            .. allBudgets.Where(budget =>
-                budget.Selector is not null && budget.Selector.Matches(workload.TemplateLabels)
-            ),
-        ];
+        ObservedBudget[] budgets = [.. allBudgets.Where(budget => Selects(budget, workload))];
         if (budgets.Length == 0)
         {
             return CheckVerdict.Warning(
@@ -81,13 +76,14 @@ internal static class BudgetChecks
     {
         int size = subject.Observation.SetsInNamespace.Sum(static set => set.Replicas);
         int? allowedEvictions = CountAllowedEvictions(budget, size);
+        string title = $"The disruption budget '{budget.Name}'";
         if (size < 3)
         {
             const string Protection =
                 " It allows no eviction, which is right for fewer than three servers, because each eviction would stop "
                 + "Consul.";
             string effect = allowedEvictions is <= 0 ? Protection : string.Empty;
-            return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.{effect}");
+            return CheckVerdict.Passed($"{title} selects the Pods.{effect}");
         }
 
         var fix = new Suggestion.Configure(
@@ -100,17 +96,10 @@ internal static class BudgetChecks
         int tolerance = new RaftQuorum(voters, voters).Tolerance;
         return allowedEvictions switch
         {
-            null => CheckVerdict.Unknown(
-                $"The disruption budget '{budget.Name}' specifies neither a number nor a percentage of Pods."
-            ),
-            <= 0 => CheckVerdict.Warning(
-                $"The disruption budget '{budget.Name}' allows no eviction, so a drain never ends.",
-                fix,
-                budget.Name
-            ),
-            int evictions when evictions > tolerance => CheckVerdict.Warning(
-                $"The disruption budget '{budget.Name}' allows {allowedEvictions} evictions at a time, "
-                    + $"but Consul tolerates the loss of only {tolerance}.",
+            null => CheckVerdict.Unknown($"{title} specifies neither a number nor a percentage of Pods."),
+            <= 0 => CheckVerdict.Warning($"{title} allows no eviction, so a drain never ends.", fix, budget.Name),
+            int count when count > tolerance => CheckVerdict.Warning(
+                $"{title} allows {count} evictions at a time, but Consul tolerates the loss of only {tolerance}.",
                 fix,
                 budget.Name
             ),
@@ -118,23 +107,17 @@ internal static class BudgetChecks
                 subject,
                 budget
             ),
-            _ => AddDrainSafety(
+            int count => AddDrainSafety(
                 subject,
-                CheckVerdict.Passed(
-                    $"The disruption budget '{budget.Name}' allows "
-                        + $"{Phrases.Count(allowedEvictions.Value, "eviction")} at a time."
-                )
+                CheckVerdict.Passed($"{title} allows {Phrases.Count(count, "eviction")} at a time.")
             ),
         };
     }
 
     private static CheckVerdict ReportMissingToken(CheckSubject subject, ObservedBudget budget)
     {
-        var verdict = CheckVerdict.Warning(
-            $"Before each drain, wait until all servers vote. {MissingToken}",
-            null,
-            budget.Name
-        );
+        const string Detail = $"Before each drain, wait until all servers vote. {MissingToken}";
+        var verdict = CheckVerdict.Warning(Detail, null, budget.Name);
         return subject.Workload.IsPlainChartRelease
             ? PodAdvice.Advise(subject, verdict, "If the servers have no such token yet, to create one")
             : verdict;
@@ -153,25 +136,21 @@ internal static class BudgetChecks
             && labels.GetValueOrDefault("component") == ObservedComponent.Injector
             && labels.GetValueOrDefault("release") == workload.ChartRelease
         );
-        int? replicas = subject.Find(SetEvidence.Components)?.Injector?.Replicas;
-        bool blocksDrain =
-            budget is not null
-            && (
-                replicas is { } count
-                    ? count > 0 && CountAllowedEvictions(budget, count) <= 0
-                    : budget.MaxUnavailable == "0"
-            );
-        if (!blocksDrain)
+        if (budget is null)
         {
             return verdict;
         }
 
+        bool blocksDrain = subject.Find(SetEvidence.Components)?.Injector?.Replicas is { } count
+            ? count > 0 && CountAllowedEvictions(budget, count) <= 0
+            : budget.MaxUnavailable == "0";
+
         // This advice comes first, because the detail can end with a command.
         string advice =
-            $"The budget '{budget!.Name}' allows no eviction, so a drain of the injector's node never ends. "
+            $"The budget '{budget.Name}' allows no eviction, so a drain of the injector's node never ends. "
             + "Upgrade the release with the values 'connectInject.replicas=2' and "
             + "'connectInject.disruptionBudget.maxUnavailable=1'.";
-        return verdict.Advise(string.Empty) with { Detail = $"{advice} {verdict.Detail}" };
+        return blocksDrain ? verdict.Advise(string.Empty) with { Detail = $"{advice} {verdict.Detail}" } : verdict;
     }
 
     // A budget counts ready Pods. A returning server knows the leader 10 to 20 s before it votes.
@@ -208,7 +187,7 @@ internal static class BudgetChecks
             (_, false) => "Before a drain, make sure that Consul has a leader.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",
         };
-        return verdict with { Detail = $"{verdict.Detail} {safety}", IsUnread = isUnread };
+        return verdict.Append(safety) with { IsUnread = isUnread };
     }
 
     private static int? CountAllowedEvictions(ObservedBudget budget, int size)
@@ -240,7 +219,7 @@ internal static class BudgetChecks
         return budgets.OrderBy(CountUnprotectedNeighbors).ThenBy(CountConditions).ThenBy(RankSetNameFirst).First().Name;
 
         int CountUnprotectedNeighbors(ObservedBudget budget) =>
-            subject.Observation.Neighbors.Count(neighbor => !Protects(budget, neighbor));
+            subject.Observation.Neighbors.Count(neighbor => !Selects(budget, neighbor.Workload));
 
         static int CountConditions(ObservedBudget budget) =>
             budget.Selector!.Labels.Count + budget.Selector.Requirements.Count;
@@ -248,12 +227,12 @@ internal static class BudgetChecks
         int RankSetNameFirst(ObservedBudget budget) => budget.Name == subject.Name ? 0 : 1;
     }
 
-    private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) =>
-        budget.Selector!.Matches(neighbor.Workload.TemplateLabels);
+    private static bool Selects(ObservedBudget budget, ObservedWorkload set) =>
+        budget.Selector is not null && budget.Selector.Matches(set.TemplateLabels);
 
     // With a budget for each set, a drain can stop a server of each at the same time.
     private static CheckVerdict? CheckNeighborsAreProtected(CheckSubject subject, ObservedBudget budget) =>
-        subject.Observation.SetsInNamespace.All(set => budget.Selector!.Matches(set.TemplateLabels))
+        subject.Observation.SetsInNamespace.All(set => Selects(budget, set))
             ? null
             : CheckVerdict.Warning(
                 $"'{budget.Name}' does not protect the other servers of the Consul cluster, "

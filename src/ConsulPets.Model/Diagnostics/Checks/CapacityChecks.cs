@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using static System.FormattableString;
 
 namespace ConsulPets.Diagnostics;
 
@@ -65,20 +65,12 @@ internal static class CapacityChecks
             .. lowDisks.Where(disk => disk.IsFull == fullestDisk.IsFull).Select(static disk => disk.Pod).Distinct(),
         ];
         Suggestion? fix = SuggestMoreStorage(subject.Observation, subject.Get(SetEvidence.Limits), fullestDisk);
-        string advice = fix is null
-            ? $" Free space on this file system, or enlarge it. {MeasureDataAdvice}"
-            : $" {MeasureDataAdvice}";
-        return fullestDisk.IsFull
-            ? CheckVerdict.Failed(
-                $"No space is left for {Phrases.List(servers)}, so Consul cannot write. {measurements}{advice}",
-                SuggestIfIdle(subject, fix),
-                servers
-            )
-            : CheckVerdict.Warning(
-                $"Little space is left for {Phrases.List(servers)}. {measurements}{advice}",
-                SuggestIfIdle(subject, fix),
-                servers
-            );
+        string problem = fullestDisk.IsFull
+            ? $"No space is left for {Phrases.List(servers)}, so Consul cannot write."
+            : $"Little space is left for {Phrases.List(servers)}.";
+        string? advice = fix is null ? " Free space on this file system, or enlarge it." : null;
+        string detail = $"{problem} {measurements}{advice} {MeasureDataAdvice}";
+        return CheckVerdict.Fault(fullestDisk.IsFull, detail, SuggestIfIdle(subject, fix), servers);
     }
 
     /// <summary>
@@ -129,14 +121,8 @@ internal static class CapacityChecks
     private static CheckVerdict CheckMemory(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
     {
         // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
-        ObservedLoad[] serversAtRisk =
-        [
-            .. loads.Where(load => FindLimit(load) is { } limit && limit.EstimatePeak(load.Heap) > limit.Bytes),
-        ];
-        ObservedLoad[] serversNearLimit =
-        [
-            .. serversAtRisk.Where(load => load.Reserved >= MemoryLimit.NearLimitRatio * FindLimit(load)!.Bytes),
-        ];
+        ObservedLoad[] serversAtRisk = [.. loads.Where(IsAtRisk)];
+        ObservedLoad[] serversNearLimit = [.. serversAtRisk.Where(IsNearLimit)];
         ObservedLoad worstServer = FindLargestHeap(serversNearLimit)
             ?? FindLargestHeap(serversAtRisk)
             ?? FindLargestHeap(loads)!;
@@ -159,7 +145,7 @@ internal static class CapacityChecks
             measurements += " Ordinary reads can take the server to this limit before Go collects their garbage.";
         }
 
-        string[] servers = [.. serversNearLimit.Select(static load => load.Pod)];
+        string[] servers = serversNearLimit.GetNames();
         return servers.Length == 0
             ? CheckVerdict.Passed(measurements)
             : CheckVerdict.Warning(
@@ -168,6 +154,10 @@ internal static class CapacityChecks
                 SuggestHigherMemoryLimit(subject),
                 servers
             );
+
+        bool IsAtRisk(ObservedLoad load) => FindLimit(load) is { } limit && limit.EstimatePeak(load.Heap) > limit.Bytes;
+
+        bool IsNearLimit(ObservedLoad load) => load.Reserved >= MemoryLimit.NearLimitRatio * FindLimit(load)!.Bytes;
 
         // A LimitRange or an autoscaler can give a Pod another limit than its template has.
         MemoryLimit? FindLimit(ObservedLoad load)
@@ -203,7 +193,7 @@ internal static class CapacityChecks
             return null;
         }
 
-        string[] servers = [.. serversAtSoftLimit.Select(static load => load.Pod)];
+        string[] servers = serversAtSoftLimit.GetNames();
         long softLimit = firstServer.Start.SoftLimit!.Value;
         string problem =
             $"Go collects garbage all the time on {Phrases.List(servers)}, "
@@ -267,12 +257,8 @@ internal static class CapacityChecks
     {
         foreach (ObservedPod pod in subject.Observation.Pods)
         {
-            if (!subject.Clues.IsUnhealthy(pod) || subject.IsStarting(pod))
-            {
-                continue;
-            }
-
-            if (RaftCauses.DescribeLag(subject.Observation, pod.Name) is { } lag)
+            bool isInTrouble = subject.Clues.IsUnhealthy(pod) && !subject.IsStarting(pod);
+            if (isInTrouble && RaftCauses.DescribeLag(subject.Observation, pod.Name) is { } lag)
             {
                 return CheckVerdict.Warning(lag, null, pod.Name);
             }
@@ -293,7 +279,7 @@ internal static class CapacityChecks
             return CheckVerdict.Skipped("There is no follower.");
         }
 
-        ObservedLoad? leader = loads.Items.FirstOrDefault(static load => load.Log is not null);
+        ObservedLoad? leader = WritesCheck.FindLeader(loads.Items);
         if (leader?.Log is not { } log)
         {
             return SkipWithoutRaftMetrics(set, loads);
@@ -307,26 +293,15 @@ internal static class CapacityChecks
             log.OldestAge * log.TrailingLogs / Math.Max(entries, 1)
         );
         double restoreSeconds = leader.Heap / RestoredBytesPerSecond;
-        string retention =
-            retentionSeconds > 3600
-                ? "more than an hour"
-                : FormattableString.Invariant($"{retentionSeconds:0.0} seconds");
+        string retention = retentionSeconds > 3600 ? "more than an hour" : Invariant($"{retentionSeconds:0.0} seconds");
         string measurements =
-            FormattableString.Invariant(
-                $"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {retention}. "
-            )
-            + FormattableString.Invariant(
-                $"A server restores {Phrases.FormatBytes(leader.Heap)} in about {restoreSeconds:0.0} seconds."
-            );
+            Invariant($"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {retention}. ")
+            + Invariant($"A server restores {Phrases.FormatBytes(leader.Heap)} in about {restoreSeconds:0.0} seconds.");
         return retentionSeconds >= RestoreSafetyFactor * restoreSeconds
             ? CheckVerdict.Passed(measurements)
             : CheckVerdict.Warning(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"A restarted server may never catch up. {measurements} Reduce the writes first. "
-                        + $"Then raise 'raft_trailing_logs', which is {log.TrailingLogs}."
-                ),
-                null
+                $"A restarted server may never catch up. {measurements} Reduce the writes first. "
+                    + $"Then raise 'raft_trailing_logs', which is {log.TrailingLogs}."
             );
     }
 
@@ -365,12 +340,8 @@ internal static class CapacityChecks
         return verdict with { IsUnread = failure.IsDenied };
     }
 
-    // An unfinished operation refuses another change.
-    private static Suggestion? SuggestIfIdle(CheckSubject subject, Suggestion? fix) =>
-        UnfinishedOperation.Describe(subject.Workload) is null ? fix : null;
+    private static Suggestion? SuggestIfIdle(CheckSubject subject, Suggestion? fix) => subject.IsIdle ? fix : null;
 
     private static string FormatDoubled(long bytes) =>
-        2 * bytes % Gi == 0
-            ? FormattableString.Invariant($"{2 * bytes / Gi}Gi")
-            : FormattableString.Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");
+        2 * bytes % Gi == 0 ? Invariant($"{2 * bytes / Gi}Gi") : Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");
 }

@@ -1,4 +1,5 @@
 using ConsulPets.Security;
+using static System.FormattableString;
 
 namespace ConsulPets.Diagnostics;
 
@@ -9,30 +10,19 @@ internal static class CertificateChecks
     // A gate must fail while there is still time to renew a certificate.
     private static readonly TimeSpan FailurePeriod = TimeSpan.FromDays(7);
 
-    public static CheckVerdict CheckServerCertificates(CheckSubject subject) =>
-        CheckIfReadable(
-            subject,
-            subject.Read(SetEvidence.Certificates),
-            "no server completed a TLS handshake with this machine",
-            certificates => CheckServedCertificates(subject, certificates)
-        );
-
-    private static CheckVerdict CheckServedCertificates(
-        CheckSubject subject,
-        IReadOnlyList<ObservedCertificate> certificates
-    )
+    public static CheckVerdict CheckServerCertificates(CheckSubject subject)
     {
-        IEnumerable<string> unreadServers = subject
-            .Observation.Pods.Select(static pod => pod.Name)
-            .Except(certificates.Select(static certificate => certificate.Owner));
+        const string NoHandshake = "no server completed a TLS handshake with this machine";
+        if (CheckIsReadable(subject, SetEvidence.Certificates, NoHandshake) is { } unreadVerdict)
+        {
+            return unreadVerdict;
+        }
+
+        IReadOnlyList<ObservedCertificate> certificates = subject.Get(SetEvidence.Certificates);
         CheckVerdict verdict = CheckServerCertificates(subject.Observation, certificates)
-            .NameUnread("the certificate", unreadServers);
-        return WithRotation(
-            verdict,
-            subject.Get(SetEvidence.Rotations).Certificate,
-            "certificate",
-            $"Update-ConsulServerCertificate {subject.Name}"
-        );
+            .NameUnread("the certificate", subject.Observation.Pods.GetNames().Except(GetOwners(certificates)));
+        ShellCommand command = $"Update-ConsulServerCertificate {subject.Name}";
+        return WithRotation(verdict, subject.Get(SetEvidence.Rotations).Certificate, "certificate", command);
     }
 
     public static CheckVerdict CheckServerCertificates(
@@ -42,12 +32,7 @@ internal static class CertificateChecks
     {
         ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
         var fix = new Suggestion.Configure(CertificatePlanner.GetRenewalCommand(set.Workload, nextToExpire));
-        CheckVerdict verdict = CheckExpiry(
-            set.ObservedAt,
-            certificates,
-            static owners => $"The certificate of {Phrases.List(owners)}",
-            fix
-        );
+        CheckVerdict verdict = CheckExpiry(set.ObservedAt, certificates, isCA: false, fix);
         if (verdict.Result == CheckResult.Passed)
         {
             return verdict;
@@ -55,35 +40,20 @@ internal static class CertificateChecks
 
         if (CertificatePlanner.DescribeManualRenewal(set.Workload, nextToExpire) is { } renewalAdvice)
         {
-            return verdict with { Detail = $"{verdict.Detail} {renewalAdvice}", Fix = null };
+            return verdict.Append(renewalAdvice) with { Fix = null };
         }
 
-        if (nextToExpire.IsRenewed)
-        {
-            return verdict with
-            {
-                Detail = $"{verdict.Detail} The Secret has a newer certificate, which Consul uses only after a reload.",
-            };
-        }
-
-        return verdict;
+        return nextToExpire.IsRenewed
+            ? verdict.Append("The Secret has a newer certificate, which Consul uses only after a reload.")
+            : verdict;
     }
 
     public static CheckVerdict CheckCA(CheckSubject subject)
     {
         ShellCommand command = $"Update-ConsulCA {subject.Name}";
-        CheckVerdict verdict = CheckIfReadable(
-            subject,
-            subject.Read(SetEvidence.CACertificates),
-            "no CA certificate was found",
-            certificates =>
-                CheckExpiry(
-                    subject.Observation.ObservedAt,
-                    certificates,
-                    static _ => "The CA certificate",
-                    new Suggestion.Configure(command)
-                )
-        );
+        var fix = new Suggestion.Configure(command);
+        CheckVerdict verdict = CheckIsReadable(subject, SetEvidence.CACertificates, "no CA certificate was found")
+            ?? CheckExpiry(subject.Observation.ObservedAt, subject.Get(SetEvidence.CACertificates), isCA: true, fix);
         return WithRotation(verdict, subject.Get(SetEvidence.Rotations).CA, "CA", command);
     }
 
@@ -128,11 +98,10 @@ internal static class CertificateChecks
         bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.ObservedAt;
     }
 
-    private static CheckVerdict CheckIfReadable(
+    private static CheckVerdict? CheckIsReadable(
         CheckSubject subject,
-        Result<IReadOnlyList<ObservedCertificate>> result,
-        string reasonIfEmpty,
-        Func<IReadOnlyList<ObservedCertificate>, CheckVerdict> check
+        EvidenceKey<IReadOnlyList<ObservedCertificate>> key,
+        string reasonIfEmpty
     )
     {
         if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
@@ -145,58 +114,50 @@ internal static class CertificateChecks
             );
         }
 
+        Result<IReadOnlyList<ObservedCertificate>> result = subject.Read(key);
         if (!result.TryGet(out IReadOnlyList<ObservedCertificate>? certificates, out ObservedFailure? failure))
         {
             return subject.ReportUnreadable("the certificates", failure);
         }
 
         return certificates.Count > 0
-            ? check(certificates)
-            : CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.", null);
+            ? null
+            : CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.");
     }
 
     private static CheckVerdict CheckExpiry(
         DateTimeOffset now,
         IReadOnlyList<ObservedCertificate> certificates,
-        Func<IReadOnlyList<string>, string> describe,
+        bool isCA,
         Suggestion fix
     )
     {
         DateTimeOffset earliestExpiry = certificates.Min(static certificate => certificate.NotAfter);
-        string[] expiringOwners =
-        [
-            .. certificates
-                .Where(certificate => certificate.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod))
-                .Select(static certificate => certificate.Owner),
-        ];
-        string date = FormattableString.Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");
-        if (expiringOwners.Length == 0)
+        string date = Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");
+        ObservedCertificate[] expiring = FindNearEnd(ObservedCertificate.ExpiryWarningPeriod);
+        if (expiring.Length == 0)
         {
-            string[] allOwners = [.. certificates.Select(static certificate => certificate.Owner)];
-            return CheckVerdict.Passed($"{describe(allOwners)} is valid until {date}.");
+            return CheckVerdict.Passed($"{Describe(certificates)} is valid until {date}.");
         }
 
         if (earliestExpiry > now)
         {
-            string notice = $"{describe(expiringOwners)} expires on {date}.";
-            return certificates.Any(certificate => certificate.IsNearEnd(now, FailurePeriod))
-                ? CheckVerdict.Failed(notice, fix, expiringOwners)
-                : CheckVerdict.Warning(notice, fix, expiringOwners);
+            bool isUrgent = FindNearEnd(FailurePeriod).Length > 0;
+            return CheckVerdict.Fault(isUrgent, $"{Describe(expiring)} expires on {date}.", fix, GetOwners(expiring));
         }
 
-        ObservedCertificate[] validCertificates = [.. certificates.Where(certificate => certificate.NotAfter > now)];
-        string[] expiredOwners =
-        [
-            .. certificates
-                .Where(certificate => certificate.NotAfter <= now)
-                .Select(static certificate => certificate.Owner),
-        ];
-        string detail = $"{describe(expiredOwners)} expired on {date}.";
-        if (expiringOwners.Length > expiredOwners.Length)
-        {
-            detail += $" {CheckExpiry(now, validCertificates, describe, fix).Detail}";
-        }
+        ObservedCertificate[] expired = [.. certificates.Where(certificate => certificate.NotAfter <= now)];
+        ObservedCertificate[] valid = [.. certificates.Where(certificate => certificate.NotAfter > now)];
+        var verdict = CheckVerdict.Failed($"{Describe(expired)} expired on {date}.", fix, GetOwners(expiring));
+        return expiring.Length > expired.Length ? verdict.Append(CheckExpiry(now, valid, isCA, fix).Detail) : verdict;
 
-        return CheckVerdict.Failed(detail, fix, expiringOwners);
+        ObservedCertificate[] FindNearEnd(TimeSpan period) =>
+            [.. certificates.Where(certificate => certificate.IsNearEnd(now, period))];
+
+        string Describe(IEnumerable<ObservedCertificate> part) =>
+            isCA ? "The CA certificate" : $"The certificate of {Phrases.List(GetOwners(part))}";
     }
+
+    private static string[] GetOwners(IEnumerable<ObservedCertificate> certificates) =>
+        [.. certificates.Select(static certificate => certificate.Owner)];
 }

@@ -21,8 +21,8 @@ internal sealed class CheckSubject(PetSetObservation observation, CollectedEvide
     /// <summary>Why there is no leader. Null if there is one, or if the reason is unknown.</summary>
     public LeaderDiagnosis? Diagnosis => field ??= LeaderDiagnosis.Diagnose(observation);
 
-    /// <summary>The servers that run, but are not connected to the others.</summary>
-    public IReadOnlyList<ObservedServer> IsolatedServers => field ??= GossipRejoin.FindIsolatedServers(observation);
+    /// <summary>Whether no operation is unfinished, which would refuse another change.</summary>
+    public bool IsIdle => UnfinishedOperation.Describe(Workload) is null;
 
     /// <summary>What the logs of the last minutes can show.</summary>
     public LogCoverage RecentLogs => new(Observation, Get(SetEvidence.Serving).Logs);
@@ -57,10 +57,17 @@ internal sealed class CheckSubject(PetSetObservation observation, CollectedEvide
     public T? Find<T>(EvidenceKey<T> key)
         where T : class => evidence.Find(key);
 
+    /// <summary>Returns Consul's state. If it cannot be used, the check ends with the reason.</summary>
+    public ObservedConsul GetConsul(bool needsRaft = true) =>
+        CheckConsulIsReadable(needsRaft) is { } verdict ? throw evidence.EndWith(verdict) : Observation.Consul!;
+
     /// <summary>
     /// Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.
     /// </summary>
-    public bool IsIsolated(ObservedPod pod) => IsolatedServers.Any(server => server.Pod == pod.Name);
+    public bool IsIsolated(ObservedPod pod) =>
+        GossipRejoin.FindIsolatedServers(observation).GetNames().Contains(pod.Name);
+
+    public bool IsLeader(ObservedPod pod) => Matcher.FindRaftId(pod) == Observation.Consul?.Leader?.Id;
 
     public bool IsStarting(ObservedPod pod) => Observation.ObservedAt - pod.StartedAt < PetSetHealth.MaxStartTime;
 
@@ -137,9 +144,8 @@ internal sealed class CheckSubject(PetSetObservation observation, CollectedEvide
     public CheckVerdict ReportMissingData(string detail)
     {
         bool isAccessDenied = Observation.ConsulRefusal is { IsDenied: true };
-        bool isRestrictedByAcls = Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
-        bool lacksPermission = isAccessDenied || (isRestrictedByAcls && Observation.TokenProblem is null);
-        return lacksPermission ? CheckVerdict.Skipped(detail) with { IsUnread = true } : CheckVerdict.Unknown(detail);
+        bool lacksPermission = isAccessDenied || Observation is { IsRestrictedByAcls: true, TokenProblem: null };
+        return lacksPermission ? CheckVerdict.Denied(detail) : CheckVerdict.Unknown(detail);
     }
 
     public Suggestion RetryWithToken =>

@@ -40,19 +40,30 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
     /// <summary>What the check has thrown instead of returning a verdict.</summary>
     public Exception? Defect { get; private init; }
 
+    public bool IsFinding => Result is not (CheckResult.Passed or CheckResult.Skipped);
+
     private bool NamesUnreadPart { get; init; }
 
     private bool HasAdvice { get; init; }
 
     private Suggestion? AdviceFix { get; init; }
 
+    public CheckVerdict Append(string? sentences) => this with { Detail = $"{Detail} {sentences}".TrimEnd() };
+
+    /// <summary>Appends sentences that make the verdict <see cref="IsNotable">notable</see>.</summary>
+    public CheckVerdict AddNote(string? note) => note is null or "" ? this : Append(note) with { IsNotable = true };
+
+    public CheckVerdict AddUnknownCause() => Append("The cause is not known.") with { LacksCause = true };
+
+    public CheckVerdict SkipIfPassed() =>
+        Result == CheckResult.Passed ? this with { Result = CheckResult.Skipped } : this;
+
     /// <summary>Adds what a working set lacks for production.</summary>
     /// <param name="advice">The sentences for the detail. Empty if the detail has them already.</param>
     /// <param name="fix">The command that only <see cref="ForProduction"/> suggests.</param>
     public CheckVerdict Advise(string advice, Suggestion? fix = null) =>
-        this with
+        Append(advice) with
         {
-            Detail = $"{Detail} {advice}".TrimEnd(),
             HasAdvice = true,
             AdviceFix = AdviceFix ?? fix,
         };
@@ -84,18 +95,12 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
     /// <summary>Returns the finding with the command for the page of facts, unless its cause is known.</summary>
     /// <param name="pod">The <c>namespace/name</c> of an application's Pod.</param>
     public CheckVerdict SuggestFactsIfUnexplained(ObservedWorkload set, string? pod = null) =>
-        LacksCause && Result is not (CheckResult.Passed or CheckResult.Skipped)
-            ? this with
-            {
-                Fix = Suggestion.ShowFacts(set.Name, pod),
-                LacksCause = false,
-            }
-            : this;
+        LacksCause && IsFinding ? this with { Fix = Suggestion.ShowFacts(set.Name, pod), LacksCause = false } : this;
 
     /// <summary>Names a part that was not read, so that a result without a fault does not vouch for it.</summary>
     public CheckVerdict NameUnread(string part, bool isUnread)
     {
-        if (!isUnread || Result is not (CheckResult.Passed or CheckResult.Skipped))
+        if (!isUnread || IsFinding)
         {
             return this;
         }
@@ -128,6 +133,8 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
         return NameUnread($"{part} of {owners}", isUnread: true);
     }
 
+    public Cause ToCause(CauseKind kind, string check) => new(kind, check, Detail, Target) { Fix = Fix };
+
     public static CheckVerdict FromCause(Cause cause)
     {
         CheckResult result = cause.Kind == CauseKind.EmptyStart ? CheckResult.Unknown : CheckResult.Failed;
@@ -148,12 +155,9 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
                 $"{Phrases.EndWithPeriod(failure.Message)} {Phrases.EndWithPeriod(failure.RecommendedAction)}",
                 new Suggestion.Show($"Test-ConsulPetSet {set.Name} -Token (Read-Host -AsSecureString)")
             ),
-            _ when failure.IsDenied => Skipped(
+            _ when failure.IsDenied => Denied(
                 $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.RecommendedAction)}"
-            ) with
-            {
-                IsUnread = true,
-            },
+            ),
             _ => Unknown(
                 $"Cannot read {dataName}. {Phrases.EndWithPeriod(failure.Message)}",
                 new Suggestion.Show($"Test-ConsulPetSet {set.Name}")
@@ -164,11 +168,18 @@ internal sealed record CheckVerdict(CheckResult Result, string Detail, Suggestio
 
     public static CheckVerdict Skipped(string detail) => new(CheckResult.Skipped, detail, null, []);
 
-    public static CheckVerdict Warning(string detail, Suggestion? fix, params string[] target) =>
+    /// <summary>Returns Skipped for a check that lacks a permission.</summary>
+    public static CheckVerdict Denied(string detail) => Skipped(detail) with { IsUnread = true };
+
+    public static CheckVerdict Warning(string detail, Suggestion? fix = null, params IReadOnlyList<string> target) =>
         new(CheckResult.Warning, detail, fix, target);
 
-    public static CheckVerdict Failed(string detail, Suggestion? fix, params string[] target) =>
+    public static CheckVerdict Failed(string detail, Suggestion? fix = null, params IReadOnlyList<string> target) =>
         new(CheckResult.Failed, detail, fix, target);
+
+    /// <summary>Returns Failed or Warning.</summary>
+    public static CheckVerdict Fault(bool fails, string detail, Suggestion? fix, params IReadOnlyList<string> target) =>
+        new(fails ? CheckResult.Failed : CheckResult.Warning, detail, fix, target);
 
     public static CheckVerdict Unknown(string detail, Suggestion? fix = null) =>
         new(CheckResult.Unknown, detail, fix, []);

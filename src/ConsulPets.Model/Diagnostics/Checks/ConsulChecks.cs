@@ -17,8 +17,7 @@ internal static class ConsulChecks
 
         // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the
         // set has a quorum.
-        bool isRestrictedByAcls = observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
-        if (isRestrictedByAcls && WanChecks.FindReplicationStatus(subject) is { Error: not null })
+        if (observation.IsRestrictedByAcls && WanChecks.FindReplicationStatus(subject) is { Error: not null })
         {
             return CheckVerdict.Unknown(
                 "Cannot read Consul's state, because the servers cannot verify the tokens of "
@@ -31,7 +30,7 @@ internal static class ConsulChecks
             return CheckVerdict.Unknown($"Cannot read Consul's state. {withheldToken}", subject.RetryWithToken);
         }
 
-        if (isRestrictedByAcls && observation.TokenProblem is { } tokenProblem)
+        if (observation.IsRestrictedByAcls && observation.TokenProblem is { } tokenProblem)
         {
             return ReportTokenProblem(subject, tokenProblem);
         }
@@ -118,10 +117,8 @@ internal static class ConsulChecks
             && subject.Diagnosis?.Loss is null or LeaderLoss.Election or LeaderLoss.NotJoined;
         if (isElecting && CertificateChecks.FindExpired(subject) is { } expiryVerdict)
         {
-            return expiryVerdict with
-            {
-                Detail = $"There is no leader, because the servers do not trust each other. {expiryVerdict.Detail}",
-            };
+            const string Headline = "There is no leader, because the servers do not trust each other.";
+            return expiryVerdict with { Detail = $"{Headline} {expiryVerdict.Detail}" };
         }
 
         if (subject.Diagnosis is { } diagnosis)
@@ -172,17 +169,13 @@ internal static class ConsulChecks
             );
         }
 
-        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        if (subject.Observation.Consul!.Health is null)
+        ObservedConsul consul = subject.GetConsul();
+        if (consul.Health is null)
         {
             return ReportUnknownHealth(subject);
         }
 
-        string? source = quorum == subject.Observation.Consul.Quorum ? "According to Autopilot, " : null;
+        string? source = quorum == consul.Quorum ? "According to Autopilot, " : null;
         return quorum!.Tolerance switch
         {
             > 0 => CheckVerdict.Passed($"{quorum.Summary} {quorum.Tolerance} can fail."),
@@ -194,25 +187,18 @@ internal static class ConsulChecks
                 subject.SuggestWait()
             ),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict
-                .Warning($"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.", null)
+                .Warning($"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.")
                 .Advise(string.Empty, SizeChecks.SuggestThreeServers(subject)),
-            _ => CheckVerdict.Failed($"{quorum.Summary} If one more fails, quorum is lost.", null),
+            _ => CheckVerdict.Failed($"{quorum.Summary} If one more fails, quorum is lost."),
         };
     }
 
     public static CheckVerdict CheckVoters(CheckSubject subject)
     {
-        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        ObservedConsul consul = subject.Observation.Consul!;
+        ObservedConsul consul = subject.GetConsul();
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        ObservedPod[] podsWithoutVote =
-        [
-            .. pods.Where(pod => !consul.HasExpectedRole(subject.Matcher.FindRaftId(pod))),
-        ];
+        ServerMatcher matcher = subject.Matcher;
+        ObservedPod[] podsWithoutVote = [.. pods.Where(pod => !consul.HasExpectedRole(matcher.FindRaftId(pod)))];
         if (podsWithoutVote.Length > 0)
         {
             return ReportMissingVotes(subject, podsWithoutVote);
@@ -220,24 +206,21 @@ internal static class ConsulChecks
 
         if (pods.Count < subject.Workload.Replicas)
         {
-            return CheckVerdict.Failed($"{pods.Count} of {subject.Workload.Replicas} servers exist.", null);
+            return CheckVerdict.Failed($"{pods.Count} of {subject.Workload.Replicas} servers exist.");
         }
 
         IEnumerable<ObservedPeer> relevantPeers = consul.Peers!.Where(peer =>
-            peer.IsVoter || pods.Any(pod => subject.Matcher.FindRaftId(pod) == peer.Id)
+            peer.IsVoter || pods.Any(pod => matcher.FindRaftId(pod) == peer.Id)
         );
         ObservedPeer[] unhealthyPeers = [.. relevantPeers.Where(peer => !consul.IsHealthy(peer.Id))];
         if (unhealthyPeers.Length > 0)
         {
-            string[] names = [.. unhealthyPeers.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
+            string[] names = [.. unhealthyPeers.Select(static peer => peer.NameOrId)];
             ObservedPod? pod = pods.FirstOrDefault(pod =>
-                unhealthyPeers.Contains(subject.Matcher.FindPeer(subject.Matcher.FindRaftId(pod)))
+                unhealthyPeers.Contains(matcher.FindPeer(matcher.FindRaftId(pod)))
             );
-            return CheckVerdict.Failed(
-                $"Not healthy: {Phrases.List(names)}.",
-                pod is null ? null : subject.SuggestRecovery(pod),
-                names
-            );
+            Suggestion? fix = pod is null ? null : subject.SuggestRecovery(pod);
+            return CheckVerdict.Failed($"Not healthy: {Phrases.List(names)}.", fix, names);
         }
 
         if (consul.Health is null)
@@ -245,7 +228,7 @@ internal static class ConsulChecks
             return ReportUnknownHealth(subject);
         }
 
-        string[] nonVoters = [.. pods.Where(subject.Observation.NeedsNoVote).Select(static pod => pod.Name)];
+        string[] nonVoters = pods.Where(subject.Observation.NeedsNoVote).GetNames();
         if (nonVoters.Length > 0)
         {
             return CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.");
@@ -258,15 +241,12 @@ internal static class ConsulChecks
 
     private static CheckVerdict ReportMissingVotes(CheckSubject subject, ObservedPod[] pods)
     {
-        string[] names = [.. pods.Select(static pod => pod.Name)];
+        string[] names = pods.GetNames();
         ObservedPod? overduePod = pods.FirstOrDefault(pod => !subject.IsStarting(pod));
         if (overduePod is not null)
         {
-            return CheckVerdict.Failed(
-                $"Not a voter: {Phrases.List(names)}.",
-                subject.SuggestRecovery(overduePod),
-                names
-            );
+            Suggestion? fix = subject.SuggestRecovery(overduePod);
+            return CheckVerdict.Failed($"Not a voter: {Phrases.List(names)}.", fix, names);
         }
 
         bool areJoining = pods.All(pod => PetSetHealth.IsJoining(subject.Observation, pod));

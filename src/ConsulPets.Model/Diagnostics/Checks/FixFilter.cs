@@ -36,10 +36,7 @@ internal sealed class FixFilter(CheckSubject subject)
         // An unfinished restore blocks no operation, and can need the servers that an operation starts.
         bool isRestore = set.Workload is { Restore: not null, RepairSurvivor: null, HasOperation: false };
         bool reportsOperation = checkName == "Operation" && verdict.Result != CheckResult.Passed && !isRestore;
-        if (reportsOperation || verdict.Fix is { IsOperation: true })
-        {
-            hasOperation = true;
-        }
+        hasOperation |= reportsOperation || verdict.Fix is { IsOperation: true };
         return verdict;
     }
 
@@ -109,12 +106,8 @@ internal sealed class FixFilter(CheckSubject subject)
             return null;
         }
 
-        if (set.Cause is null && Progress.DescribeLatest(set) is { } progress)
-        {
-            return verdict with { Detail = $"{verdict.Detail} {progress}" };
-        }
-
-        return Withhold(verdict, "nothing advances");
+        string? progress = set.Cause is null ? Progress.DescribeLatest(set) : null;
+        return progress is null ? Withhold(verdict, "nothing advances") : verdict.Append(progress);
     }
 
     // A command that needs -Force becomes a preview. Volumes can be expanded in any state, and the command that raises
@@ -167,12 +160,9 @@ internal sealed class FixFilter(CheckSubject subject)
             return null;
         }
 
-        return Withhold(verdict, $"{controller.Title} would revert it") with
-        {
-            Detail =
-                $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.ToCommandText(workload)}). "
-                + $"{refusal.RecommendedAction}",
-        };
+        return Withhold(verdict, $"{controller.Title} would revert it")
+            .Append($"{controller.Title} would revert the fix ({verdict.Fix!.ToCommandText(workload)}).")
+            .Append(refusal.RecommendedAction);
     }
 
     private CheckVerdict? WithholdConflictOrDuplicate(CheckVerdict verdict)

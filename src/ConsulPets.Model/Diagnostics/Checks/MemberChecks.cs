@@ -7,12 +7,8 @@ internal static class MemberChecks
 {
     public static CheckVerdict CheckMembers(CheckSubject subject)
     {
-        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        ObservedMember[] servers = [.. subject.Observation.Consul!.Members.Where(static member => member.IsServer)];
+        ObservedConsul consul = subject.GetConsul(needsRaft: false);
+        ObservedMember[] servers = [.. consul.Members.Where(static member => member.IsServer)];
         int aliveCount = servers.Count(static member => member.Status == ConsulMemberStatus.Alive);
         return CheckIsolatedServers(subject.Observation)
             ?? CheckFailedServers(subject, servers)
@@ -32,22 +28,15 @@ internal static class MemberChecks
             return null;
         }
 
-        string[] names = [.. failedServers.Select(static member => member.Name)];
-        string detail = $"Failed in gossip: {Phrases.List(names)}.";
-        string[] staleNames =
-        [
-            .. failedServers.Where(member => IsStale(subject, member)).Select(static member => member.Name),
-        ];
-        if (staleNames.Length == 0)
+        string[] names = failedServers.GetNames();
+        var verdict = CheckVerdict.Failed($"Failed in gossip: {Phrases.List(names)}.", null, names);
+        if (FindStaleNames(subject, failedServers) is not [_, ..] staleNames)
         {
-            return CheckVerdict.Failed(detail, SuggestFixForFailedMember(subject, failedServers[0]), names);
+            return verdict with { Fix = SuggestFixForFailedMember(subject, failedServers[0]) };
         }
 
-        return CheckVerdict.Failed(
-            $"{detail} Without a Pod: {Phrases.List(staleNames)}.",
-            SuggestStaleRemoval(subject.Observation),
-            names
-        );
+        verdict = verdict.Append($"Without a Pod: {Phrases.List(staleNames)}.");
+        return verdict with { Fix = SuggestStaleRemoval(subject.Observation) };
     }
 
     // An operation corrects this by itself (GossipRejoin).
@@ -60,31 +49,23 @@ internal static class MemberChecks
             return null;
         }
 
-        string reporter =
-            subject.Matcher.FindMember(pod)!.Status == ConsulMemberStatus.Leaving
-                ? set.Consul!.AnsweredBy
-                : "the leader";
-        return CheckVerdict.Failed(
-            $"{pod.Name} runs, but {reporter} reports it as leaving.",
-            subject.SuggestRecovery(pod),
-            pod.Name
-        );
+        bool isLeavingInGossip = subject.Matcher.FindMember(pod)!.Status == ConsulMemberStatus.Leaving;
+        string reporter = isLeavingInGossip ? set.Consul!.AnsweredBy : "the leader";
+        string detail = $"{pod.Name} runs, but {reporter} reports it as leaving.";
+        return CheckVerdict.Failed(detail, subject.SuggestRecovery(pod), pod.Name);
     }
 
     private static CheckVerdict? CheckMissingServers(CheckSubject subject, int aliveCount)
     {
-        ObservedPod[] missingPods =
-        [
-            .. subject.Observation.Pods.Where(pod =>
-                pod.Running && subject.Matcher.FindMember(pod) is not { Status: ConsulMemberStatus.Alive }
-            ),
-        ];
+        ObservedPod[] missingPods = subject.Observation.FindPods(pod =>
+            pod.Running && subject.Matcher.FindMember(pod) is not { Status: ConsulMemberStatus.Alive }
+        );
         if (missingPods.Length == 0)
         {
             return null;
         }
 
-        string[] names = [.. missingPods.Select(static pod => pod.Name)];
+        string[] names = missingPods.GetNames();
         string detail =
             $"Alive in gossip: {aliveCount} of {Phrases.Count(aliveCount + names.Length, "server")}. "
             + $"Missing: {Phrases.List(names)}. That is the view of {subject.Observation.Consul!.AnsweredBy}.";
@@ -96,17 +77,10 @@ internal static class MemberChecks
 
     private static CheckVerdict CheckServerCount(CheckSubject subject, ObservedMember[] servers, int aliveCount)
     {
-        string[] staleNames =
-        [
-            .. servers.Where(member => IsStale(subject, member)).Select(static member => member.Name),
-        ];
-        if (staleNames.Length > 0)
+        if (FindStaleNames(subject, servers) is [_, ..] staleNames)
         {
-            return CheckVerdict.Warning(
-                $"Left, but still listed: {Phrases.List(staleNames)}.",
-                SuggestStaleRemoval(subject.Observation),
-                staleNames
-            );
+            string problem = $"Left, but still listed: {Phrases.List(staleNames)}.";
+            return CheckVerdict.Warning(problem, SuggestStaleRemoval(subject.Observation), staleNames);
         }
 
         int expectedCount = Math.Max(servers.Length, subject.Workload.Replicas);
@@ -114,13 +88,12 @@ internal static class MemberChecks
         if (aliveCount >= expectedCount)
         {
             CheckVerdict verdict = subject.RecentLogs.NameGaps(CheckVerdict.Passed(detail));
-            verdict = verdict with { Detail = verdict.Detail + DescribeFailedClients(subject) };
-            return BlockedUdp.Find(subject) ?? verdict;
+            return BlockedUdp.Find(subject) ?? verdict.Append(DescribeFailedClients(subject));
         }
 
         // The check 'Pods' suggests the command for servers that do not run.
         bool isMajorityAlive = aliveCount > subject.Workload.Replicas / 2;
-        return isMajorityAlive ? CheckVerdict.Warning(detail, null) : CheckVerdict.Failed(detail, null);
+        return isMajorityAlive ? CheckVerdict.Warning(detail) : CheckVerdict.Failed(detail);
     }
 
     private static string? DescribeFailedClients(CheckSubject subject)
@@ -131,7 +104,7 @@ internal static class MemberChecks
             return null;
         }
 
-        return $" Failed: {Phrases.Count(count, "client agent")}. That does not harm the servers, and DNS omits the "
+        return $"Failed: {Phrases.Count(count, "client agent")}. That does not harm the servers, and DNS omits the "
             + "services of a failed agent. To list the failed agents that have no Pod, run: "
             + subject.Workload.Scope.FormatCommand($"Find-StalePet {subject.Name} -Kind Client");
     }
@@ -147,18 +120,14 @@ internal static class MemberChecks
             return null;
         }
 
-        string[] names = [.. isolatedServers.Select(static server => server.Pod)];
+        string[] names = isolatedServers.GetNames();
         string? cause =
             firstServer.JoinAddresses is [var joinAddress] && NamesPod(joinAddress)
                 ? $" When it starts, {firstServer.Pod} joins only '{joinAddress}'. "
                     + "Set 'retry_join' to the name of the Service."
                 : null;
-        string verbs = names.Length == 1 ? "runs, but is" : "run, but are";
-        return CheckVerdict.Failed(
-            $"{Phrases.List(names)} {verbs} not connected to the others.{cause}",
-            new Suggestion.Repair(),
-            names
-        );
+        string problem = $"{Phrases.ListWithVerb(names, "runs, but is", "run, but are")} not connected to the others.";
+        return CheckVerdict.Failed(problem + cause, new Suggestion.Repair(), names);
 
         bool NamesPod(string address) =>
             set.Pods.Any(pod => pod.Name == address.Split('.', ':')[0] || pod.HasAddress(address));
@@ -178,9 +147,7 @@ internal static class MemberChecks
             .NameUnread("the name", FindSilentServers(subject.Observation));
 
     private static IEnumerable<string> FindSilentServers(PetSetObservation set) =>
-        set
-            .Pods.Select(static pod => pod.Name)
-            .Except(set.Servers.Where(static server => server.Member is not null).Select(static server => server.Pod));
+        set.Pods.GetNames().Except(set.Servers.Where(static server => server.Member is not null).GetNames());
 
     /// <summary>
     /// Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are
@@ -212,10 +179,7 @@ internal static class MemberChecks
 
     public static CheckVerdict CheckRaftPeers(CheckSubject subject)
     {
-        if (subject.CheckConsulIsReadable() is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
+        ObservedConsul consul = subject.GetConsul();
 
         if (CheckStalePeers(subject.Observation) is { } staleVerdict)
         {
@@ -223,13 +187,8 @@ internal static class MemberChecks
         }
 
         // A Pod that has not joined gossip yet can be the server of such a peer.
-        ObservedConsul consul = subject.Observation.Consul!;
-        string[] unmatchedIds =
-        [
-            .. consul
-                .Peers!.Where(peer => !consul.Members.Any(member => member.NodeId == peer.Id))
-                .Select(static peer => peer.Id),
-        ];
+        IEnumerable<string> peerIds = consul.Peers!.Select(static peer => peer.Id);
+        string[] unmatchedIds = [.. peerIds.Where(id => !consul.Members.Any(member => member.NodeId == id))];
         return unmatchedIds.Length > 0
             ? CheckVerdict.Unknown(
                 $"Not in gossip: {Phrases.List(unmatchedIds)}. "
@@ -242,22 +201,14 @@ internal static class MemberChecks
     /// <summary>Returns the result for Raft peers without a server. Null if there are none.</summary>
     public static CheckVerdict? CheckStalePeers(PetSetObservation set)
     {
-        IReadOnlyList<StalePet> staleEntries = StaleRules.Find(set);
-        ObservedPeer[] stalePeers =
-        [
-            .. set.Consul!.Peers!.Where(peer => staleEntries.Any(entry => entry.NodeId == peer.Id)),
-        ];
-        string[] names = [.. stalePeers.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
-        string consequence = stalePeers.Any(static peer => peer.IsVoter)
+        string?[] staleIds = [.. StaleRules.Find(set).Select(static entry => entry.NodeId)];
+        ObservedPeer[] stalePeers = [.. set.Consul!.Peers!.Where(peer => staleIds.Contains(peer.Id))];
+        string[] names = [.. stalePeers.Select(static peer => peer.NameOrId)];
+        string? consequence = stalePeers.Any(static peer => peer.IsVoter)
             ? " Voters among them still count toward quorum."
-            : string.Empty;
-        return stalePeers.Length == 0
-            ? null
-            : CheckVerdict.Failed(
-                $"Raft peers without a server: {Phrases.List(names)}.{consequence}",
-                SuggestStaleRemoval(set),
-                names
-            );
+            : null;
+        string detail = $"Raft peers without a server: {Phrases.List(names)}.{consequence}";
+        return stalePeers.Length == 0 ? null : CheckVerdict.Failed(detail, SuggestStaleRemoval(set), names);
     }
 
     /// <summary>
@@ -266,18 +217,9 @@ internal static class MemberChecks
     /// </summary>
     public static CheckVerdict CheckNodeIds(CheckSubject subject)
     {
-        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        ObservedMember[] members =
-        [
-            .. subject.Observation.Consul!.Members.Where(static member =>
-                member.Status != ConsulMemberStatus.Left && member.NodeId is not null
-            ),
-        ];
-        IGrouping<string?, ObservedMember>? duplicate = members
+        IGrouping<string?, ObservedMember>? duplicate = subject
+            .GetConsul(needsRaft: false)
+            .Members.Where(static member => member.Status != ConsulMemberStatus.Left && member.NodeId is not null)
             .GroupBy(static member => member.NodeId)
             .FirstOrDefault(static group => group.Count() > 1);
         if (duplicate is null)
@@ -285,29 +227,23 @@ internal static class MemberChecks
             return CheckVerdict.Passed("All node IDs are unique.");
         }
 
-        ObservedMember[] membersWithSameId =
-        [
-            .. duplicate.OrderBy(static member => member.Name, PodNameComparer.Instance),
-        ];
-        string[] names = [.. membersWithSameId.Select(static member => member.Name)];
-        Suggestion? fix = SuggestFixForDuplicateId(subject, membersWithSameId);
+        ObservedMember[] members = [.. duplicate.OrderBy(static member => member.Name, PodNameComparer.Instance)];
+        string[] names = members.GetNames();
+        Suggestion? fix = SuggestFixForDuplicateId(subject, members);
         string? loss = fix is Suggestion.Reset reset
             ? $" A reset deletes the data of {Phrases.List(reset.Servers)}, and copies that of the other servers."
             : null;
-        return CheckVerdict.Failed(
-            $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.{loss}",
-            fix,
-            names
-        );
+        string detail = $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.{loss}";
+        return CheckVerdict.Failed(detail, fix, names);
     }
 
     // Raft knows the address of the right server. The other one has a copy of its data, and needs an empty volume.
     private static Suggestion? SuggestFixForDuplicateId(CheckSubject subject, ObservedMember[] membersWithSameId)
     {
-        if (
-            membersWithSameId.FirstOrDefault(static member => member.Status == ConsulMemberStatus.Failed) is
-            { } failedMember
-        )
+        ObservedMember? failedMember = membersWithSameId.FirstOrDefault(static member =>
+            member.Status == ConsulMemberStatus.Failed
+        );
+        if (failedMember is not null)
         {
             return IsStale(subject, failedMember)
                 ? SuggestStaleRemoval(subject.Observation)
@@ -363,11 +299,11 @@ internal static class MemberChecks
             && !set.Claims.Any(claim => claim.Ordinal == PodNaming.ParseOrdinal(entry.Name, set.Workload.Name));
     }
 
-    private static Suggestion.Show SuggestShowMembers(CheckSubject subject, IEnumerable<ObservedMember> members)
-    {
-        IEnumerable<string> names = members.Select(static member => member.Name);
-        return new Suggestion.Show($"Get-ConsulMember {names} -PetSet {subject.Name} | Format-List");
-    }
+    private static Suggestion.Show SuggestShowMembers(CheckSubject subject, IEnumerable<ObservedMember> members) =>
+        new($"Get-ConsulMember {members.GetNames()} -PetSet {subject.Name} | Format-List");
+
+    private static string[] FindStaleNames(CheckSubject subject, ObservedMember[] members) =>
+        members.Where(member => IsStale(subject, member)).GetNames();
 
     private static bool IsStale(CheckSubject subject, ObservedMember member) =>
         subject.StaleEntries.Any(entry => entry.Kind == StalePetKind.Member && entry.Name == member.Name);

@@ -51,18 +51,16 @@ internal static class OperationChecks
             }
         }
 
-        return workload switch
+        if (workload.Operation is { } state)
         {
-            { Operation: { } state } => CheckVerdict.Warning(detail, SuggestFix(subject, state)),
-            { Restore: null, PendingProtection: { } goal } => CheckVerdict.Warning(
-                detail,
-                new Suggestion.Protect(goal)
-            ),
-            _ => CheckVerdict.Warning(
-                $"{detail} If no command is running, run the same Restore-ConsulSnapshot command again.",
-                null
-            ),
-        };
+            return CheckVerdict.Warning(detail, SuggestFix(subject, state));
+        }
+
+        return workload is { Restore: null, PendingProtection: { } goal }
+            ? CheckVerdict.Warning(detail, new Suggestion.Protect(goal))
+            : CheckVerdict.Warning(
+                $"{detail} If no command is running, run the same Restore-ConsulSnapshot command again."
+            );
     }
 
     private static Suggestion SuggestFix(CheckSubject subject, OperationState state)

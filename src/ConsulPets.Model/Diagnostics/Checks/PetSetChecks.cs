@@ -105,6 +105,7 @@ internal static class PetSetChecks
             .OrderByDescending(result => result.Check.Name == DataCheck.Name && subject.Clues.Evidence.Loss is not null)
             .ThenBy(result => RankByResult(result.Check.Name, result.Verdict, observation))
             .ThenBy(static result => RankByHarm(result.Check, result.Verdict));
+
         var filter = new FixFilter(subject);
         var filteredResults = new List<(string Name, CheckVerdict Verdict)>();
         foreach ((Check check, CheckVerdict verdict) in sortedResults)
@@ -182,11 +183,7 @@ internal static class PetSetChecks
         }
 
         Advice showFacts = Advice.Run("For more facts", Suggestion.ShowFacts(subject.Name).ToCommand(subject.Name));
-        return verdict with
-        {
-            Detail = $"{verdict.Detail} {showFacts.Format(subject.Workload.Scope)}",
-            Fix = checkVerdict.Fix,
-        };
+        return verdict.Append(showFacts.Format(subject.Workload.Scope)) with { Fix = checkVerdict.Fix };
     }
 
     private static int RankByResult(string name, CheckVerdict verdict, PetSetObservation observation)
@@ -201,15 +198,8 @@ internal static class PetSetChecks
             return -1;
         }
 
-        CheckResult[] resultOrder =
-        [
-            CheckResult.Failed,
-            CheckResult.Unknown,
-            CheckResult.Warning,
-            CheckResult.Passed,
-            CheckResult.Skipped,
-        ];
-        return Array.IndexOf(resultOrder, verdict.Result);
+        // The values of CheckResult rise with their severity.
+        return CheckResult.Failed - verdict.Result;
     }
 
     private static int RankByHarm(Check check, CheckVerdict verdict) =>

@@ -38,12 +38,8 @@ internal static class PodAdvice
             && !subject.Workload.HasOperation
             && subject.Observation.Pods.All(static pod => pod.Ready);
         bool hasAddition = NeedsGuard(subject.Observation) || NeedsProbe(subject);
-        return onlyWaits && hasAddition && IsChangedByCommand(subject.Workload)
-            ? verdict with
-            {
-                Fix = SuggestChange(subject),
-            }
-            : verdict;
+        bool canAdd = onlyWaits && hasAddition && IsChangedByCommand(subject.Workload);
+        return canAdd ? verdict with { Fix = SuggestChange(subject) } : verdict;
     }
 
     private static Suggestion.Change SuggestChange(CheckSubject subject) =>

@@ -28,7 +28,7 @@ internal static class PodChecks
                 .Take(3)
                 .Select(static pod => Phrases.EndWithPeriod(PetSetHealth.DescribeUnreadyPod(pod)));
             Suggestion? fix = subject.IsIsolated(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
-            return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.GetNames(failedPods));
+            return CheckVerdict.Failed(string.Join(" ", problems), fix, failedPods.GetNames());
         }
 
         if (pods.Count < workload.Replicas || missingPods.Length > 0)
@@ -38,25 +38,21 @@ internal static class PodChecks
                     ? $"Missing: {Phrases.List(missingPods)}."
                     : $"{pods.Count} of {workload.Replicas} Pods exist.";
             detail += rejection is null ? string.Empty : $" {rejection.Detail}";
-            return CheckVerdict.Failed(
-                detail,
-                new Suggestion.Show($"kubectl describe {subject.KubectlName}"),
-                missingPods
-            );
+            var describeSet = new Suggestion.Show($"kubectl describe {subject.KubectlName}");
+            return CheckVerdict.Failed(detail, describeSet, missingPods);
         }
 
         ObservedPod[] unreadyPods = [.. pods.Where(static pod => !pod.Ready)];
         if (unreadyPods.Length > 0)
         {
-            string[] states =
-            [
-                .. unreadyPods.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})"),
-            ];
+            IEnumerable<string> states = unreadyPods.Select(static pod =>
+                pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})"
+            );
             bool isTemporary = unreadyPods.All(pod => pod.Deleting || subject.IsStarting(pod));
             return CheckVerdict.Warning(
                 $"Not ready yet: {Phrases.List(states)}.",
                 isTemporary ? subject.SuggestWait() : null,
-                Clues.GetNames(unreadyPods)
+                unreadyPods.GetNames()
             );
         }
 
@@ -98,7 +94,7 @@ internal static class PodChecks
 
     public static CheckVerdict CheckImage(PetSetObservation set)
     {
-        ObservedPod[] waitingPods = [.. set.Pods.Where(static pod => FindImageProblem(pod) is not null)];
+        ObservedPod[] waitingPods = set.FindPods(static pod => FindImageProblem(pod) is not null);
         if (waitingPods.Length == 0)
         {
             string[] images = [.. set.Pods.Select(static pod => pod.Image).Distinct()];
@@ -109,15 +105,15 @@ internal static class PodChecks
 
         ObservedWaiting problem = FindImageProblem(waitingPods[0])!;
         return CheckVerdict.Failed(
-            $"{Phrases.List(Clues.GetNames(waitingPods))} cannot get the image {problem.Image} ({problem.Reason}).",
+            $"{waitingPods.FormatNames()} cannot get the image {problem.Image} ({problem.Reason}).",
             SuggestFix(set, waitingPods[0]),
-            Clues.GetNames(waitingPods)
+            waitingPods.GetNames()
         );
     }
 
     /// <summary>Returns the Pods that do not become ready without help.</summary>
     public static IReadOnlyList<ObservedPod> FindFailedPods(CheckSubject subject) =>
-        [.. subject.Observation.Pods.Where(pod => HasFailed(subject, pod))];
+        subject.Observation.FindPods(pod => HasFailed(subject, pod));
 
     private static bool HasFailed(CheckSubject subject, ObservedPod pod)
     {
@@ -221,7 +217,7 @@ internal static class PodChecks
         );
 
         // Only events show why a volume is not mounted. During a back-off, older kubelets also omit why a pull failed.
-        var showEvents = new Suggestion.Show($"kubectl describe pod {pod.Name}");
+        Suggestion showEvents = Suggestion.DescribePod(pod.Name);
         if (imageProblem is not null)
         {
             bool statusLacksReason =

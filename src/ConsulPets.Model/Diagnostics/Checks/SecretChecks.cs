@@ -12,23 +12,14 @@ internal static class SecretChecks
     /// </summary>
     public static CheckVerdict CheckProtection(CheckSubject subject)
     {
-        ObservedWorkload workload = subject.Workload;
-        bool isBusy = UnfinishedOperation.Describe(workload) is not null;
-
         LostProtection[] lostProtections = FindLostProtections(subject);
         if (lostProtections.Length > 0)
         {
             JsonObject settings = CreateSafeSettings(lostProtections);
-
-            string effects = string.Join(
-                ", and ",
-                lostProtections.Select(static protection => protection.Effect).Distinct()
-            );
+            IEnumerable<string> effects = lostProtections.Select(static protection => protection.Effect).Distinct();
             return CheckVerdict.Warning(
-                $"The set has lost a protection: {effects}.",
-                isBusy
-                    ? null
-                    : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {settings} -WhatIf")
+                $"The set has lost a protection: {string.Join(", and ", effects)}.",
+                PreviewIfIdle(subject, $"Update-ConsulPetSet {subject.Name} -ServerConfig {settings}")
             );
         }
 
@@ -42,16 +33,16 @@ internal static class SecretChecks
         {
             return CheckVerdict.Warning(
                 $"Consul accepts {Phrases.Count(tokens.Count, "revoked token")} again, as after 'consul snapshot "
-                    + $"restore': {Phrases.List([.. tokens.Select(static token => token.AccessorID)])}.",
+                    + $"restore': {Phrases.List(tokens.Select(static token => token.AccessorID))}.",
                 new Suggestion.Show($"Remove-ConsulToken {firstToken.AccessorID} {subject.Name} -WhatIf")
             );
         }
 
-        if (workload.Protection is { } stages)
+        if (subject.Workload.Protection is { } stages)
         {
             return CheckVerdict.Warning(
                 $"The servers do not enforce {ProtectionStages.Describe(stages.PendingFeatures)} yet.",
-                isBusy ? null : new Suggestion.Show($"{stages.ToCommand(subject.Name)} -Enforce -WhatIf")
+                PreviewIfIdle(subject, $"{stages.ToCommand(subject.Name)} -Enforce")
             );
         }
 
@@ -60,12 +51,15 @@ internal static class SecretChecks
             .NameUnread("whether a revoked token works", revivedTokens?.Failure is not null);
     }
 
+    private static Suggestion.Show? PreviewIfIdle(CheckSubject subject, ShellCommand command) =>
+        subject.IsIdle ? new($"{command} -WhatIf") : null;
+
     private static CheckVerdict CheckFeatures(CheckSubject subject)
     {
         ObservedServer[] servers = [.. subject.Observation.Servers.Where(static server => server.Settings.Count > 0)];
         if (servers.Length == 0)
         {
-            return CheckVerdict.Skipped("Cannot read which protections the servers have.") with { IsUnread = true };
+            return CheckVerdict.Denied("Cannot read which protections the servers have.");
         }
 
         SecurityFeature[] missing =
@@ -88,7 +82,7 @@ internal static class SecretChecks
         ShellCommand command = new ProtectionGoal(missing, Enforce: false).ToCommand(subject.Name);
         return verdict.Advise(
             "Protect-ConsulPetSet changes that while the servers run.",
-            UnfinishedOperation.Describe(subject.Workload) is null ? new Suggestion.Show($"{command} -WhatIf") : null
+            PreviewIfIdle(subject, command)
         );
     }
 
@@ -120,12 +114,8 @@ internal static class SecretChecks
                     + "Each new leader creates that token again, also after you have deleted it.",
             _ => null,
         };
-        return problem is null
-            ? null
-            : CheckVerdict.Warning(
-                problem,
-                new Suggestion.Show($"Update-ConsulManagementToken {subject.Name} -WhatIf")
-            );
+        var preview = new Suggestion.Show($"Update-ConsulManagementToken {subject.Name} -WhatIf");
+        return problem is null ? null : CheckVerdict.Warning(problem, preview);
     }
 
     private static LostProtection[] FindLostProtections(CheckSubject subject)
@@ -142,15 +132,8 @@ internal static class SecretChecks
             return [];
         }
 
-        return
-        [
-            .. LostProtection.FindSinceRevisions(
-                workload,
-                setups,
-                currentSetup,
-                subject.Read(SetEvidence.GossipKeys).IsApplicable
-            ),
-        ];
+        bool hasGossipKey = subject.Read(SetEvidence.GossipKeys).IsApplicable;
+        return [.. LostProtection.FindSinceRevisions(workload, setups, currentSetup, hasGossipKey)];
     }
 
     private static JsonObject CreateSafeSettings(LostProtection[] protections)
@@ -186,8 +169,7 @@ internal static class SecretChecks
                 "The gossip keys were not compared, because a member did not answer while a Pod of Consul is down."
             ),
             { Failure: { } failure } => CheckVerdict.Warning(
-                $"The gossip keys cannot be compared. {Phrases.EndWithPeriod(failure.Message)}",
-                null
+                $"The gossip keys cannot be compared. {Phrases.EndWithPeriod(failure.Message)}"
             ),
             var result when result.TryGet(out GossipKeyUse? keys, out _) && !keys.CanNewServerJoin =>
                 CheckVerdict.Failed(
@@ -246,9 +228,9 @@ internal static class SecretChecks
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
         // before the token was lost.
         IReadOnlyList<CatalogNode>? nodes = subject.Read(SetEvidence.Catalog).IfRead();
-        string[] serversWithIncompleteEntry = nodes is not null
-            ? [.. CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes).Select(static pod => pod.Name)]
-            : [];
+        string[] serversWithIncompleteEntry = nodes is null
+            ? []
+            : CatalogRules.FindPodsWithoutAgentToken(subject.Observation, nodes).GetNames();
         // A new release rejects updates until its Job has set the tokens, so an old rejection proves nothing.
         IEnumerable<string> serversRejectedOnce =
             from log in subject.Get(SetEvidence.Serving).Logs.Items
@@ -262,10 +244,7 @@ internal static class SecretChecks
                 .Intersect(serversRejectedOnce)
                 .Union(FindServersThatKeepLogging(subject, CatalogRules.IsRejection)),
         ];
-        string[] startingServers =
-        [
-            .. subject.Observation.Pods.Where(subject.IsStarting).Select(static pod => pod.Name),
-        ];
+        string[] startingServers = subject.Observation.Pods.Where(subject.IsStarting).GetNames();
         string[] serversWithoutToken = [.. rejectedServers.Except(startingServers)];
         if (serversWithoutToken.Length > 0)
         {
@@ -309,12 +288,8 @@ internal static class SecretChecks
         bool KeepsLogging(LogTail log)
         {
             LogLine[] lines = [.. RepeatedLine.GetCurrentWarnings(log).Where(line => matches(line.Text))];
-            if (lines is not [var firstLine, .., var lastLine])
-            {
-                return false;
-            }
-
-            return lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
+            return lines is [var firstLine, .., var lastLine]
+                && lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
                 && subject.Observation.ObservedAt - lastLine.Time < LogTail.RecentWindow;
         }
     }

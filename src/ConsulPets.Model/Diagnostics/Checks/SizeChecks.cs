@@ -14,29 +14,26 @@ internal static class SizeChecks
         int size = subject.Observation.ExpectedVotersWithNeighbors;
         if (workload.Deleting)
         {
-            return CheckVerdict.Failed("The pet set is being deleted.", null);
+            return CheckVerdict.Failed("The pet set is being deleted.");
         }
 
         if (workload.Replicas == 0)
         {
-            return CheckVerdict.Warning(
-                isStatefulSet ? "The pet set is suspended." : "No node accepts the Pods.",
-                isStatefulSet ? subject.SuggestResume() : null
-            );
+            return isStatefulSet
+                ? CheckVerdict.Warning("The pet set is suspended.", subject.SuggestResume())
+                : CheckVerdict.Warning("No node accepts the Pods.");
         }
 
         if (size % 2 == 0)
         {
             bool canResize = isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters;
-            return CheckVerdict.Warning(
-                SizeRules.DescribeEvenSize(size),
-                canResize ? new Suggestion.Resize(workload.Replicas + 1) : null
-            );
+            Suggestion? fix = canResize ? new Suggestion.Resize(workload.Replicas + 1) : null;
+            return CheckVerdict.Warning(SizeRules.DescribeEvenSize(size), fix);
         }
 
         if (size > MaxServers)
         {
-            return CheckVerdict.Warning($"{size} servers make each write slower. Use at most {MaxServers}.", null);
+            return CheckVerdict.Warning($"{size} servers make each write slower. Use at most {MaxServers}.");
         }
 
         if (subject.Observation.Consul is { HasLeader: true, Quorum: { } quorum } && quorum.Voters > size)
@@ -61,10 +58,7 @@ internal static class SizeChecks
             : null;
 
     private static string DescribeSets(CheckSubject subject) =>
-        Phrases.List([
-            subject.Name,
-            .. subject.Observation.Neighbors.Select(static neighbor => neighbor.Workload.Name),
-        ]);
+        Phrases.List(subject.Observation.Neighbors.Select(static other => other.Workload.Name).Prepend(subject.Name));
 
     /// <summary>
     /// As many servers without data as <c>bootstrap_expect</c> start a second cluster if they find each other while the
@@ -130,13 +124,11 @@ internal static class SizeChecks
         // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is
         // applied.
         return subject.Get(SetEvidence.Update).IsOnDelete
-            ? CheckVerdict.Warning($"{detail} Correct the manifest, apply it, and run Update-ConsulPetSet.", null)
+            ? CheckVerdict.Warning($"{detail} Correct the manifest, apply it, and run Update-ConsulPetSet.")
             : CheckVerdict.Warning(
                 $"{detail} Set the update strategy to OnDelete. Then correct the manifest, apply it, "
                     + "and run Update-ConsulPetSet.",
-                new Suggestion.Configure(
-                    $"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
-                )
+                UpdateChecks.SuggestOnDelete(subject)
             );
     }
 
@@ -182,18 +174,12 @@ internal static class SizeChecks
     private static bool WasScaledDownFrom(CheckSubject subject, int size)
     {
         ObservedWorkload workload = subject.Workload;
-        if (size <= workload.Replicas)
-        {
-            return false;
-        }
+        int missingCount = size - workload.Replicas;
+        return missingCount > 0
+            && Enumerable.Range(workload.FirstOrdinal + workload.Replicas, missingCount).All(HasClaim);
 
-        IEnumerable<int> removedOrdinals = Enumerable.Range(
-            workload.FirstOrdinal + workload.Replicas,
-            size - workload.Replicas
-        );
-        return removedOrdinals.All(ordinal =>
-            subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting)
-        );
+        bool HasClaim(int ordinal) =>
+            subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting);
     }
 
     // Other pet sets and virtual machines can belong to the same cluster. For bootstrap_expect, Consul counts standby
@@ -208,8 +194,7 @@ internal static class SizeChecks
     }
 
     private static IEnumerable<int> GetReportedBootstrapExpect(CheckSubject subject) =>
-        from member in subject.Observation.Consul?.Members ?? []
-        where member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+        from member in subject.Observation.Consul?.LiveServers ?? []
         where member.BootstrapExpect is > 1
         select member.BootstrapExpect!.Value;
 }

@@ -19,38 +19,22 @@ internal static class SuggestionRules
         OperationState? state = set.Workload.Operation;
         OperationRequest? request = suggestion switch
         {
-            Suggestion.Restart restart => new OperationRequest
-            {
-                Kind = OperationKind.Restart,
-                NamedServers = restart.Servers,
-            },
-            Suggestion.Reset reset => new OperationRequest { Kind = OperationKind.Reset, NamedServers = reset.Servers },
-            Suggestion.Resize resize => new OperationRequest
+            Suggestion.Restart restart => new() { Kind = OperationKind.Restart, NamedServers = restart.Servers },
+            Suggestion.Reset reset => new() { Kind = OperationKind.Reset, NamedServers = reset.Servers },
+            Suggestion.Resize resize => new()
             {
                 Kind = OperationKind.Resize,
                 Replicas = resize.Replicas,
                 Volumes = resize.Volumes,
             },
-            Suggestion.Resume resume => new OperationRequest
-            {
-                Kind = OperationKind.Resume,
-                Replicas = resume.Replicas,
-            },
-            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new OperationRequest
-            {
-                Kind = state.Kind,
-                TemplateHash = state.TemplateHash,
-            },
-            Suggestion.Change when state is not null => new OperationRequest
+            Suggestion.Resume resume => new() { Kind = OperationKind.Resume, Replicas = resume.Replicas },
+            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => Continue(state),
+            Suggestion.Undo when state?.Kind == OperationKind.Undo => Continue(state),
+            Suggestion.Change when state is not null => new()
             {
                 Kind = OperationKind.Update,
                 TemplateHash = "changed",
                 UnhealthyFirst = true,
-            },
-            Suggestion.Undo when state?.Kind == OperationKind.Undo => new OperationRequest
-            {
-                Kind = state.Kind,
-                TemplateHash = state.TemplateHash,
             },
             _ => null,
         };
@@ -72,4 +56,7 @@ internal static class SuggestionRules
             ? null
             : OperationPlanner.Decide(request with { Waivers = waivers }, observation).Refusal;
     }
+
+    private static OperationRequest Continue(OperationState state) =>
+        new() { Kind = state.Kind, TemplateHash = state.TemplateHash };
 }

@@ -11,9 +11,7 @@ internal static class UpdateChecks
         {
             return CheckVerdict.Warning(
                 $"{risk} Set the strategy to OnDelete or RollingUpdate, also in the source of the set.",
-                new Suggestion.Configure(
-                    $"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
-                )
+                SuggestOnDelete(subject)
             );
         }
 
@@ -31,7 +29,7 @@ internal static class UpdateChecks
                     .NameUnread("changes of the ConfigMaps", subject.Read(SetEvidence.Settings));
         }
 
-        string[] names = [.. outdatedPods.Select(static pod => pod.Name)];
+        string[] names = outdatedPods.GetNames();
         string outdatedNote = $"Still on the previous revision: {Phrases.List(names)}.";
         ObservedPod? blockingPod = PodChecks.FindFailedPods(subject).FirstOrDefault(pod => !outdatedPods.Contains(pod));
         if (blockingPod is not null)
@@ -59,15 +57,17 @@ internal static class UpdateChecks
 
         if (workload.Partition > 0 && outdatedPods.All(pod => IsBelowPartition(workload, pod)))
         {
-            return CheckVerdict.Warning(
-                $"The rollout is paused by partition {workload.Partition}. {outdatedNote}",
-                finishRollout,
-                names
-            );
+            string pause = $"The rollout is paused by partition {workload.Partition}.";
+            return CheckVerdict.Warning($"{pause} {outdatedNote}", finishRollout, names);
         }
 
         return CheckVerdict.Warning($"A rollout is in progress. {outdatedNote}", subject.SuggestWait(), names);
     }
+
+    public static Suggestion SuggestOnDelete(CheckSubject subject) =>
+        new Suggestion.Configure(
+            $"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
+        );
 
     /// <summary>Returns whether the partition keeps Kubernetes from updating a Pod.</summary>
     public static bool IsBelowPartition(ObservedWorkload workload, ObservedPod pod) =>
@@ -75,13 +75,8 @@ internal static class UpdateChecks
 
     private static CheckVerdict? CheckPendingSettings(CheckSubject subject)
     {
-        if (!subject.Read(SetEvidence.Settings).TryGet(out ConfigMapChange? settings, out _))
-        {
-            return null;
-        }
-
-        string[] servers = [.. settings.FindOutdatedPods(subject.Observation.Pods).Select(static pod => pod.Name)];
-        if (servers.Length == 0)
+        ConfigMapChange? settings = subject.Read(SetEvidence.Settings).IfRead();
+        if (settings?.FindOutdatedPods(subject.Observation.Pods).GetNames() is not [_, ..] servers)
         {
             return null;
         }
@@ -128,16 +123,14 @@ internal static class UpdateChecks
     private static CheckVerdict CheckDifferences(CheckSubject subject, SourceDifferences differences) =>
         differences switch
         {
-            _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped(
+            _ when !subject.IsIdle => CheckVerdict.Skipped(
                 "The set is not compared with its source while an operation is unfinished."
             ),
             { Values.Count: > 0, IsRead: true } => CheckVerdict.Warning(
-                $"The set differs from its source. {differences.FindAdvice(subject.Workload)}",
-                null
+                $"The set differs from its source. {differences.FindAdvice(subject.Workload)}"
             ),
             { Values.Count: > 0 } => CheckVerdict.Warning(
-                $"The set may differ from its source. {differences.FindAdvice(subject.Workload)}",
-                null
+                $"The set may differ from its source. {differences.FindAdvice(subject.Workload)}"
             ),
             { OwnsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can "
@@ -152,17 +145,7 @@ internal static class UpdateChecks
 
     public static CheckVerdict CheckVersions(CheckSubject subject)
     {
-        if (subject.CheckConsulIsReadable(needsRaft: false) is { } unreadVerdict)
-        {
-            return unreadVerdict;
-        }
-
-        ObservedMember[] servers =
-        [
-            .. subject.Observation.Consul!.Members.Where(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            ),
-        ];
+        IReadOnlyList<ObservedMember> servers = subject.GetConsul(needsRaft: false).LiveServers;
         IGrouping<string, ObservedMember>[] versions =
         [
             .. servers
@@ -170,27 +153,25 @@ internal static class UpdateChecks
                 .OrderBy(static version => ConsulBuild.Parse(version.Key)?.Number)
                 .ThenBy(static version => version.Key, StringComparer.Ordinal),
         ];
-        if (versions.Length <= 1)
+        if (versions is not [var oldest, .. var newer])
         {
-            return versions.Length == 0
-                ? CheckVerdict.Unknown("No server is alive in gossip.")
-                : PodAdvice.AdviseGuard(
-                    subject,
-                    CheckVerdict.Passed($"{Phrases.Count(servers.Length, "server")} with version {versions[0].Key}.")
-                );
+            return CheckVerdict.Unknown("No server is alive in gossip.");
+        }
+
+        if (newer.Length == 0)
+        {
+            string detail = $"{Phrases.Count(servers.Count, "server")} with version {oldest.Key}.";
+            return PodAdvice.AdviseGuard(subject, CheckVerdict.Passed(detail));
         }
 
         IEnumerable<string> descriptions = versions.Select(static version =>
-            $"{version.Key} on {Phrases.List(GetNames(version))}"
+            $"{version.Key} on {Phrases.List(version.GetNames())}"
         );
         return CheckVerdict.Warning(
             $"Different versions: {string.Join("; ", descriptions)}.",
-            SuggestRestartOfOldVersion(subject, versions[0]),
-            GetNames(versions[0])
+            SuggestRestartOfOldVersion(subject, oldest),
+            oldest.GetNames()
         );
-
-        static string[] GetNames(IEnumerable<ObservedMember> members) =>
-            [.. members.Select(static member => member.Name)];
     }
 
     /// <summary>Returns the Pods that do not run the newest revision.</summary>
@@ -280,13 +261,12 @@ internal static class UpdateChecks
         if (
             subject.Find(SetEvidence.Source) is { Values: [_, ..] values } source
             && controller is { IsSynced: false, Mode: not SyncMode.Unknown }
-            && UnfinishedOperation.Describe(subject.Workload) is null
+            && subject.IsIdle
         )
         {
             return CheckVerdict.Warning(
                 $"{detail} These values of the set might be missing in Git, so a sync can revert them: "
-                    + $"{string.Join(", ", values)}.",
-                null
+                    + $"{string.Join(", ", values)}."
             );
         }
 

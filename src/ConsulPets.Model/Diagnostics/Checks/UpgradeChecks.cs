@@ -85,7 +85,7 @@ internal static class UpgradeChecks
         string warnings = string.Join(' ', UpgradeRules.GetWarnings(change));
         if (warnings.Length > 0)
         {
-            return CheckVerdict.Warning(warnings, null);
+            return CheckVerdict.Warning(warnings);
         }
 
         return CheckVerdict.Passed(
@@ -98,9 +98,9 @@ internal static class UpgradeChecks
     private static CheckVerdict CheckConfiguration(UpgradeDryRun dryRun) =>
         dryRun switch
         {
-            { ImageFailure: { ErrorId: ErrorId.ImageNotUsable } failure } => CheckVerdict.Failed(failure.Message, null),
+            { ImageFailure: { ErrorId: ErrorId.ImageNotUsable } failure } => CheckVerdict.Failed(failure.Message),
             { ImageFailure: { } failure } => CheckVerdict.Unknown(failure.Message),
-            { SkippedChecks: [var firstReason, ..] } => CheckVerdict.Warning(firstReason, null),
+            { SkippedChecks: [var firstReason, ..] } => CheckVerdict.Warning(firstReason),
             _ => CheckVerdict.Passed("The image runs on the node of each server, and accepts the configuration files."),
         };
 
@@ -109,8 +109,7 @@ internal static class UpgradeChecks
         {
             null => CheckVerdict.Unknown(dryRun.Obstacle),
             { Problem: { } problem } => CheckVerdict.Failed(
-                $"The new version cannot load a copy of the data: {problem}.",
-                null
+                $"The new version cannot load a copy of the data: {problem}."
             ),
             _ => CheckVerdict.Passed(
                 $"The new version loaded {Phrases.Count(dryRun.Data!.Count(SnapshotRecordType.Key), "key")} and "
@@ -126,7 +125,7 @@ internal static class UpgradeChecks
         if (dryRun.Log is null)
         {
             return dryRun.UpgradeResult is { Problem: null }
-                ? CheckVerdict.Warning("Cannot read the log. Your account needs the verb 'get' on 'pods/log'.", null)
+                ? CheckVerdict.Warning("Cannot read the log. Your account needs the verb 'get' on 'pods/log'.")
                 : CheckVerdict.Unknown("The new version has not loaded the data.");
         }
 
@@ -142,8 +141,7 @@ internal static class UpgradeChecks
             ? CheckVerdict.Passed("The new version logged no errors about the data.")
             : CheckVerdict.Warning(
                 $"The new version logged {Phrases.Count(errors.Length, "error")}:\n"
-                    + $"{string.Join('\n', errors.Take(MaxLines))}",
-                null
+                    + $"{string.Join('\n', errors.Take(MaxLines))}"
             );
     }
 
@@ -155,8 +153,7 @@ internal static class UpgradeChecks
         {
             return CheckVerdict.Warning(
                 $"Consul {oldVersion} cannot read the data after the upgrade: {problem}. "
-                    + "After the leader is updated, a rollback needs a snapshot.",
-                null
+                    + "After the leader is updated, a rollback needs a snapshot."
             );
         }
 

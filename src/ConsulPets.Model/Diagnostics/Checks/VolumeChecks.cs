@@ -33,7 +33,7 @@ internal static class VolumeChecks
 
         if (observation is { Workload.ClaimTemplates: [], Claims: [] })
         {
-            return CheckVerdict.Skipped("Cannot read the volume claims that the Pods name.") with { IsUnread = true };
+            return CheckVerdict.Denied("Cannot read the volume claims that the Pods name.");
         }
 
         if (observation.Workload is { Replicas: 0, HasOperation: true } && DataLossRules.HasLostVolumes(observation))
@@ -49,34 +49,29 @@ internal static class VolumeChecks
         ObservedClaim[] unboundClaims = [.. claims.Where(static claim => claim.Phase != "Bound")];
         if (unboundClaims.Length > 0)
         {
-            string[] states = [.. unboundClaims.Select(static claim => $"{claim.Name} is {claim.Phase}")];
-            return CheckVerdict.Failed(
-                $"{Phrases.List(states)}.",
-                SuggestDescribeClaim(unboundClaims[0]),
-                GetNames(unboundClaims)
-            );
+            string states = Phrases.List(unboundClaims.Select(static claim => $"{claim.Name} is {claim.Phase}"));
+            return CheckVerdict.Failed($"{states}.", SuggestDescribeClaim(unboundClaims[0]), unboundClaims.GetNames());
         }
 
         if (podBoundData.Pods.Count > 0)
         {
             (string remedy, Suggestion? fix) = podBoundData.SuggestRemedy(observation.Workload);
-            CheckResult result =
-                podBoundData.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
-            return new CheckVerdict(result, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
+            bool affectsAll = podBoundData.Claims.Count >= observation.Workload.Replicas;
+            return CheckVerdict.Fault(affectsAll, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
         }
 
         if (StartRules.FindVolumeWipe(observation.Workload) is { } wipeProblem)
         {
-            return CheckVerdict.Warning($"{wipeProblem.Detail} {wipeProblem.Remedy}", null);
+            return CheckVerdict.Warning($"{wipeProblem.Detail} {wipeProblem.Remedy}");
         }
 
         ObservedClaim[] deletingClaims = [.. claims.Where(static claim => claim.Deleting)];
         if (deletingClaims.Length > 0)
         {
             return CheckVerdict.Warning(
-                $"Marked for deletion: {Phrases.List(GetNames(deletingClaims))}. The data is lost when the Pod stops.",
+                $"Marked for deletion: {Phrases.List(deletingClaims.GetNames())}. The data is lost when the Pod stops.",
                 SuggestDescribeClaim(deletingClaims[0]),
-                GetNames(deletingClaims)
+                deletingClaims.GetNames()
             );
         }
 
@@ -102,9 +97,7 @@ internal static class VolumeChecks
         bool HasRestarted(ObservedPod pod)
         {
             DateTimeOffset? startTime = pod.Restarts > 0 ? pod.RunningSince : pod.Created;
-            return startTime is not null
-                && newestClaimTime is not null
-                && startTime.Value - newestClaimTime.Value > MaxFirstStartDelay;
+            return startTime - newestClaimTime > MaxFirstStartDelay;
         }
     }
 
@@ -163,7 +156,4 @@ internal static class VolumeChecks
 
     private static Suggestion.Show SuggestDescribeClaim(ObservedClaim claim) =>
         new($"kubectl describe pvc {claim.Name}");
-
-    private static string[] GetNames(IEnumerable<ObservedClaim> claims) =>
-        [.. claims.Select(static claim => claim.Name)];
 }

@@ -10,18 +10,13 @@ internal static partial class WanChecks
     /// </summary>
     public static bool CanReplicate(PetSetObservation set)
     {
-        if (set.Consul is not { HasLeader: true } consul)
-        {
-            return false;
-        }
-
-        return consul.FilteredByAcls || consul.IsDenied || set.Servers.Any(IsSecondaryWithAcls);
+        return set.Consul is { HasLeader: true } && (set.IsRestrictedByAcls || set.Servers.Any(IsSecondaryWithAcls));
 
         bool IsSecondaryWithAcls(ObservedServer server)
         {
             bool hasAcls = server.Settings.GetValueOrDefault("ACLsEnabled") == "true";
             string? primary = server.Settings.GetValueOrDefault("PrimaryDatacenter");
-            return hasAcls && !string.IsNullOrEmpty(primary) && primary != consul.Datacenter;
+            return hasAcls && !string.IsNullOrEmpty(primary) && primary != set.Consul.Datacenter;
         }
     }
 
@@ -33,9 +28,8 @@ internal static partial class WanChecks
     {
         IEnumerable<ObservedReplication> loggedFailures =
             from line in subject.Get(SetEvidence.Serving).Logs.Items.SelectMany(RepeatedLine.GetCurrentWarnings)
-            where
-                subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
-                && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
+            where subject.Observation.IsRestrictedByAcls
+            where subject.Observation.ObservedAt - line.Time < LogTail.RecentWindow
             let match = NoPathPattern().Match(line.Text)
             where match.Success
             select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
@@ -47,10 +41,10 @@ internal static partial class WanChecks
         CheckVerdict gossipVerdict = CheckWanGossip(subject);
         if (gossipVerdict.Result == CheckResult.Passed && FindReplicationStatus(subject) is { HasNeverTried: true })
         {
-            const string Note =
+            return gossipVerdict.AddNote(
                 "The servers have not copied the ACLs, so they need the primary datacenter to verify tokens. "
-                + "Copying needs the setting 'acl.tokens.replication'.";
-            return gossipVerdict with { Detail = $"{gossipVerdict.Detail} {Note}", IsNotable = true };
+                    + "Copying needs the setting 'acl.tokens.replication'."
+            );
         }
 
         if (
@@ -68,19 +62,13 @@ internal static partial class WanChecks
             "" => null,
             var error => $" The error is: {LogTail.Quote(error)}",
         };
-        bool isDenied = subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
         string? remedy = SuggestReplicationRemedy(replication.Error ?? string.Empty);
         Suggestion? fix = remedy is null ? Suggestion.ShowFacts(subject.Name) : null;
-        return isDenied && replication.Error is not null
-            ? CheckVerdict.Failed(
-                $"The servers cannot get the ACLs of the primary datacenter {primary}, "
-                    + $"so they cannot verify tokens.{reason}{remedy}",
-                fix
-            )
-            : CheckVerdict.Warning(
-                $"New tokens and policies of the primary datacenter {primary} do not arrive here.{reason}{remedy}",
-                fix
-            );
+        bool fails = subject.Observation.IsRestrictedByAcls && replication.Error is not null;
+        string problem = fails
+            ? $"The servers cannot get the ACLs of the primary datacenter {primary}, so they cannot verify tokens."
+            : $"New tokens and policies of the primary datacenter {primary} do not arrive here.";
+        return CheckVerdict.Fault(fails, problem + reason + remedy, fix);
     }
 
     private static string? SuggestReplicationRemedy(string error)
@@ -108,10 +96,8 @@ internal static partial class WanChecks
             return subject.ReportUnreadable("the WAN pool", failure);
         }
 
-        if (
-            !subject.Read(SetEvidence.Wan).TryGet(out ObservedWan? wan, out _)
-            || wan is { OtherDatacenters: [], JoinAddresses: [] }
-        )
+        ObservedWan? wan = subject.Find(SetEvidence.Wan);
+        if (wan is null or { OtherDatacenters: [], JoinAddresses: [] })
         {
             return CheckVerdict
                 .Skipped("The datacenter is not federated.")
@@ -152,7 +138,7 @@ internal static partial class WanChecks
                 $"Gossip reaches {Phrases.List(leaderless)}, but its servers have no leader, so requests there fail. "
                     + "Run Test-ConsulPetSet in that datacenter.",
                 new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
-                [.. leaderless]
+                leaderless
             );
         }
 
@@ -187,9 +173,6 @@ internal static partial class WanChecks
             [.. wan.OtherDatacenters.Where(name => wan.GetStatus(name) == status)];
     }
 
-    [GeneratedRegex(
-        @"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex(@"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)")]
     private static partial Regex NoPathPattern();
 }

@@ -52,8 +52,7 @@ internal static partial class ComplaintRules
 
     // Go, Java, and Node.js write "host:port", Python "host', port=", and curl "host port ".
     [GeneratedRegex(
-        @"(?<host>\blocalhost|\b\d{1,3}(\.\d{1,3}){3}|\[[0-9a-f:]+\])(:|', port=| port )(?<port>850[0-3])\b",
-        RegexOptions.CultureInvariant
+        @"(?<host>\blocalhost|\b\d{1,3}(\.\d{1,3}){3}|\[[0-9a-f:]+\])(:|', port=| port )(?<port>850[0-3])\b"
     )]
     private static partial Regex ConsulAddressPattern();
 

@@ -57,12 +57,8 @@ internal sealed class ComponentFaults(ObservedComponents components, DateTimeOff
     {
         get
         {
-            ObservedComponent[] broken =
-            [
-                .. Find(ComponentHealth.Down),
-                .. Find(ComponentHealth.Degraded),
-                .. Find(ComponentHealth.Failing),
-            ];
+            ComponentHealth[] faults = [ComponentHealth.Down, ComponentHealth.Degraded, ComponentHealth.Failing];
+            ObservedComponent[] broken = [.. faults.SelectMany(Find)];
             return broken is [var first, ..] && FindBlockingJob(first) is { } job ? [job, .. broken] : broken;
         }
     }

@@ -16,11 +16,9 @@ internal static class ComponentsCheck
         }
 
         bool hasAgents = components.Items.Any(static component => component.Role == ObservedComponent.Client);
+        bool canMissAgents = hasAgents && !AgentPodRules.ShowsAllMembers(subject.Observation);
         return Evaluate(components, subject.Observation.ObservedAt, isDeep: subject.IsDeep)
-            .NameUnread(
-                "whether the agents are members",
-                hasAgents && !AgentPodRules.ShowsAllMembers(subject.Observation)
-            );
+            .NameUnread("whether the agents are members", canMissAgents);
     }
 
     /// <summary>Returns the components that this check reports, so that no other check explains them again.</summary>
@@ -32,7 +30,6 @@ internal static class ComponentsCheck
     public static CheckVerdict Evaluate(ObservedComponents components, DateTimeOffset now, bool isDeep)
     {
         var faults = new ComponentFaults(components, now);
-        CheckResult outageResult = isDeep ? CheckResult.Failed : CheckResult.Warning;
         string? injectionFault = DescribeFailedInjection(components, isDeep);
         bool isInjectionDown = injectionFault is not null && !IsInjectorStarting(components, now);
         ObservedComponent[] otherFaults = [.. faults.Lasting.Where(static item => !IsStoppedInjector(item))];
@@ -42,7 +39,7 @@ internal static class ComponentsCheck
             string? scale = components.Injector.Replicas == 0 ? $"The {injector} is scaled to zero. " : null;
             string detail = $"{scale}{injectionFault} {NameOthers(otherFaults)}".TrimEnd();
             string[] names = GetNames([components.Injector, .. faults.Lasting]);
-            return new CheckVerdict(outageResult, detail, injector.SuggestDescribe(), names);
+            return CheckVerdict.Fault(fails: isDeep, detail, injector.SuggestDescribe(), names);
         }
 
         if (faults.Lasting is [var first, .. var others])
@@ -51,8 +48,8 @@ internal static class ComponentsCheck
             string otherNames = NameOthers([
                 .. others.Where(other => !first.IsJob || faults.FindBlockingJob(other) is null),
             ]);
-            CheckResult result = isOutage ? outageResult : CheckResult.Warning;
-            return faults.Describe(first, new CheckVerdict(result, otherNames, null, GetNames(faults.Lasting)));
+            var fault = CheckVerdict.Fault(fails: isOutage && isDeep, otherNames, null, GetNames(faults.Lasting));
+            return faults.Describe(first, fault);
         }
 
         if (faults.Find(ComponentHealth.Restarted) is [var restarted, ..])

@@ -107,7 +107,7 @@ internal static partial class LogExcerpt
         return lastProblemTime - newestFirst[0].Time > ProbeDelay + (2 * longestGap);
     }
 
-    [GeneratedRegex(@"^[Uu]sage( of \S*)?:", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^[Uu]sage( of \S*)?:")]
     private static partial Regex UsagePattern();
 
     [GeneratedRegex(

@@ -69,20 +69,14 @@ internal sealed record PodExplanation(
             maxQuotations--;
         }
 
-        return Complaints.Count == 0
-            ? verdict with
-            {
-                Detail = detail,
-                Fix = DescribePod,
-                LacksCause = Cure is null && FindDecidingEvent() is null && Pod.HasStarted,
-            }
-            : verdict with
-            {
-                Detail = detail,
-                Logs = [QuoteLog(CountFreeWords(detail), maxQuotations)],
-                Fix = ShowLog,
-                LacksCause = Cure is null,
-            };
+        if (Complaints.Count == 0)
+        {
+            bool lacksCause = Cure is null && FindDecidingEvent() is null && Pod.HasStarted;
+            return verdict with { Detail = detail, Fix = DescribePod, LacksCause = lacksCause };
+        }
+
+        LogQuote quote = QuoteLog(CountFreeWords(detail), maxQuotations);
+        return verdict with { Detail = detail, Logs = [quote], Fix = ShowLog, LacksCause = Cure is null };
     }
 
     private static int CountFreeWords(string text) => CheckVerdict.MaxWords - Phrases.CountWords(text);

@@ -1,10 +1,7 @@
-using System.Globalization;
-using static System.FormattableString;
-
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Answers whether a Pod reaches Consul as an application would.</summary>
-internal static class ApplicationsCheck
+internal sealed class ApplicationsCheck(CheckSubject subject, ObservedApplications observation)
 {
     public const string Name = "Applications";
 
@@ -25,13 +22,13 @@ internal static class ApplicationsCheck
         }
 
         Result<ObservedApplications> readResult = subject.Read(SetEvidence.Applications);
-        if (!readResult.TryGet(out ObservedApplications? observation, out ObservedFailure? failure))
-        {
-            return CheckVerdict.Unknown(
-                $"The check did not run. {failure.Message} {failure.RecommendedAction}".TrimEnd()
-            );
-        }
+        return readResult.TryGet(out ObservedApplications? observation, out ObservedFailure? failure)
+            ? new ApplicationsCheck(subject, observation).Evaluate()
+            : CheckVerdict.Unknown($"The check did not run. {failure.Message}").Append(failure.RecommendedAction);
+    }
 
+    private CheckVerdict Evaluate()
+    {
         // A user can have replaced the client Service with one of another name. Nothing replaces the chart's Service,
         // which has the name of the set.
         bool serviceExists = observation.Services.Any(service => service.Name == observation.PublishedService);
@@ -40,7 +37,7 @@ internal static class ApplicationsCheck
             && observation.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
         if (observation.PublishedService is { } publishedService && !serviceExists && !isReplaced)
         {
-            return ReportMissingService(subject, publishedService);
+            return ReportMissingService(publishedService);
         }
 
         if (observation.Obstacle is { } obstacle)
@@ -66,47 +63,29 @@ internal static class ApplicationsCheck
             return CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.");
         }
 
-        foreach (EndpointResult result in observation.Results)
-        {
-            if (CheckEndpoint(subject, observation, result) is { } problem)
-            {
-                return problem;
-            }
-        }
-
-        return subject.Get(SetEvidence.Discovery).NameGaps(ReportSuccess(subject, observation));
+        return observation.Results.Select(CheckEndpoint).FirstOrDefault(static problem => problem is not null)
+            ?? subject.Get(SetEvidence.Discovery).NameGaps(ReportSuccess());
     }
 
-    private static CheckVerdict ReportMissingService(CheckSubject subject, string service)
+    private CheckVerdict ReportMissingService(string service)
     {
         string detail = $"Applications cannot resolve the Service '{service}', because it does not exist.";
-        return subject.Workload is { DeploymentTool: null } && service != subject.Name
-            ? CheckVerdict.Failed(
-                $"{detail} Create it again, which restarts no server.",
-                new Suggestion.Configure($"New-ConsulPetSet {subject.Name}"),
-                service
-            )
-            : CheckVerdict.Failed(
-                $"{detail} Apply {subject.Workload.DeploymentTool ?? "the manifest"} again.",
-                null,
-                service
-            );
+        if (subject.Workload is { DeploymentTool: null } && service != subject.Name)
+        {
+            var create = new Suggestion.Configure($"New-ConsulPetSet {subject.Name}");
+            return CheckVerdict.Failed($"{detail} Create it again, which restarts no server.", create, service);
+        }
+
+        string source = subject.Workload.DeploymentTool ?? "the manifest";
+        return CheckVerdict.Failed($"{detail} Apply {source} again.", null, service);
     }
 
-    private static CheckVerdict? CheckEndpoint(
-        CheckSubject subject,
-        ObservedApplications observation,
-        EndpointResult result
-    )
+    private CheckVerdict? CheckEndpoint(EndpointResult result)
     {
         ClientEndpoint endpoint = result.ClientEndpoint;
         string service = endpoint.Service.Name;
         string quote = LogTail.Quote(result.Text);
-        if (
-            result.LacksName
-            && service == observation.PublishedService
-            && ShouldCertificateNameService(subject.Workload)
-        )
+        if (result.LacksName && service == observation.PublishedService && ShouldCertificateNameService())
         {
             return CheckVerdict.Failed(
                 $"Applications cannot verify {endpoint}, because the certificate of the servers lacks the name "
@@ -121,7 +100,7 @@ internal static class ApplicationsCheck
         {
             EndpointOutcome.Answered or EndpointOutcome.NotAsked => null,
             EndpointOutcome.NotFound when ClientEndpoints.HasAcls(subject.Observation) => null,
-            EndpointOutcome.Broken when NeedsClientCertificate(subject, result) => null,
+            EndpointOutcome.Broken when NeedsClientCertificate(result) => null,
             EndpointOutcome.NotFound => CheckVerdict.Warning(
                 $"DNS at {endpoint} does not find {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
                     + "although ACLs are off. The catalog lists no healthy server, "
@@ -130,13 +109,13 @@ internal static class ApplicationsCheck
                 service
             ),
             EndpointOutcome.NoCA => CheckVerdict.Failed(
-                $"Applications cannot verify {endpoint}, because {DescribeCA(subject)} is missing or is not a "
+                $"Applications cannot verify {endpoint}, because {DescribeCA()} is missing or is not a "
                     + "certificate. Restore the CA certificate there.",
                 null,
                 service
             ),
             EndpointOutcome.NotTrusted => CheckVerdict.Failed(
-                $"Applications cannot verify {endpoint} with {DescribeCA(subject)}: {quote} "
+                $"Applications cannot verify {endpoint} with {DescribeCA()}: {quote} "
                     + "Publish the CA that issued the servers' certificate there, or renew that certificate.",
                 new Suggestion.Show($"Get-ConsulServerCertificate {subject.Name}"),
                 service
@@ -148,65 +127,51 @@ internal static class ApplicationsCheck
                 null,
                 service
             ),
-            _ => CheckServiceRouting(subject, result) ?? ReportUnreachable(subject, observation, result),
+            _ => CheckServiceRouting(result) ?? ReportUnreachable(result),
         };
     }
 
-    private static CheckVerdict? CheckServiceRouting(CheckSubject subject, EndpointResult result)
+    private CheckVerdict? CheckServiceRouting(EndpointResult result)
     {
         (ListedService service, ListedPort port, EndpointKind kind, int? listeningPort) = result.ClientEndpoint;
+        string protocol = $"{kind}".ToUpperInvariant();
         if (service.Servers.Count == 0)
         {
-            return ReportServiceFault(
-                service.Name,
-                $"{DescribeFailedStep(result)}, because the Service selects no server, and so has no endpoints. "
+            return Report(
+                "the Service selects no server, and so has no endpoints. "
                     + $"Set its selector to {subject.Workload.Selector}."
             );
         }
 
-        string protocol = $"{kind}".ToUpperInvariant();
         if (listeningPort is null)
         {
-            return ReportServiceFault(
-                service.Name,
-                $"{DescribeFailedStep(result)}, because the servers do not offer {protocol}. "
-                    + $"Remove this port from the Service, or turn on {protocol}."
+            return Report(
+                $"the servers do not offer {protocol}. Remove this port from the Service, or turn on {protocol}."
             );
         }
 
-        if (port.Target is null || port.Target != listeningPort)
+        if (port.Target != listeningPort)
         {
-            string detail = string.Create(
-                CultureInfo.InvariantCulture,
-                $"{DescribeFailedStep(result)}, because the Service leads to {port.DescribeTarget()}, "
-                    + $"and {protocol} is at port {listeningPort}. Correct its 'targetPort'."
+            return Report(
+                $"the Service leads to {port.DescribeTarget()}, and {protocol} is at port {listeningPort}. "
+                    + "Correct its 'targetPort'."
             );
-            return ReportServiceFault(service.Name, detail);
         }
 
         bool hasReadyServer = subject.Observation.Pods.Any(pod => pod.Ready && service.Servers.Contains(pod.Name));
-        if (service.IsHeadless || hasReadyServer)
-        {
-            return null;
-        }
+        return service.IsHeadless || hasReadyServer
+            ? null
+            : Report("no server is ready, so the Service has no endpoints.");
 
-        return ReportServiceFault(
-            service.Name,
-            $"{DescribeFailedStep(result)}, because no server is ready, so the Service has no endpoints."
-        );
+        CheckVerdict Report(string reason) =>
+            ReportServiceFault(service.Name, $"{DescribeFailedStep(result)}, because {reason}");
     }
 
-    private static CheckVerdict ReportUnreachable(
-        CheckSubject subject,
-        ObservedApplications observation,
-        EndpointResult result
-    )
+    private CheckVerdict ReportUnreachable(EndpointResult result)
     {
         string service = result.ClientEndpoint.Service.Name;
-        if (
-            result.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected
-            && observation.Policies is [_, ..] policies
-        )
+        bool canBeBlocked = result.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected;
+        if (canBeBlocked && observation.Policies is [_, ..] policies)
         {
             string policyNames = string.Join(" or ", policies.Select(static name => $"'{name}'"));
             return new CheckVerdict(
@@ -219,91 +184,57 @@ internal static class ApplicationsCheck
             );
         }
 
-        string problem =
-            result.Text.Length == 0
-                ? $"{DescribeFailedStep(result)}."
-                : $"{DescribeFailedStep(result)}: {LogTail.Quote(result.Text)}";
+        string error = result.Text.Length == 0 ? "." : $": {LogTail.Quote(result.Text)}";
+        string problem = DescribeFailedStep(result) + error;
         return result.Outcome == EndpointOutcome.NotResolved
             ? ReportServiceFault(service, $"{problem} The Service exists, so check the DNS of the cluster.")
             : CheckVerdict.Failed($"{problem} The cause is not known.", Suggestion.ShowFacts(subject.Name), service);
     }
 
-    private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedApplications observation)
+    private CheckVerdict ReportSuccess()
     {
-        EndpointResult[] apiResults =
-        [
-            .. observation.Results.Where(static result => result.ClientEndpoint.Kind != EndpointKind.Dns),
-        ];
-        EndpointResult[] dnsResults =
-        [
-            .. observation.Results.Where(static result => result.ClientEndpoint.Kind == EndpointKind.Dns),
-        ];
+        ILookup<bool, EndpointResult> byIsDns = observation.Results.ToLookup(static result =>
+            result.ClientEndpoint.Kind == EndpointKind.Dns
+        );
+        ILookup<EndpointOutcome, EndpointResult> api = byIsDns[false].ToLookup(static result => result.Outcome);
+        ILookup<EndpointOutcome, EndpointResult> dns = byIsDns[true].ToLookup(static result => result.Outcome);
         bool hasCA = subject.Workload.Credentials.CACertificate is not null;
         string?[] sentences =
         [
-            DescribeMatches(
-                apiResults,
-                static result => result.Outcome == EndpointOutcome.Answered,
-                static addresses => $"A Pod without a token reached Consul at {addresses}."
+            Describe(api[EndpointOutcome.Answered], static list => $"A Pod without a token reached Consul at {list}."),
+            Describe(api[EndpointOutcome.Broken], static list =>
+                $"A Pod connected to {list}, but did not read, because the servers require a client certificate."
             ),
-            DescribeMatches(
-                apiResults,
-                static result => result.Outcome == EndpointOutcome.Broken,
-                static addresses =>
-                    $"A Pod connected to {addresses}, but did not read, "
-                    + "because the servers require a client certificate."
+            Describe(
+                byIsDns[false].Where(result => result.ClientEndpoint.Kind == EndpointKind.Https && !hasCA),
+                static list => $"The certificate at {list} was not verified, because the set publishes no CA."
             ),
-            DescribeMatches(
-                apiResults,
-                result => result.ClientEndpoint.Kind == EndpointKind.Https && !hasCA,
-                static addresses => $"The certificate at {addresses} was not verified, because the set publishes no CA."
+            Describe(byIsDns[false].Where(static result => result.LacksName), static list =>
+                $"The certificate lacks the name of {list}, which is harmless if clients expect another name."
             ),
-            DescribeMatches(
-                apiResults,
-                static result => result.LacksName,
-                static addresses =>
-                    $"The certificate lacks the name of {addresses}, which is harmless if clients expect another name."
-            ),
-            DescribeMatches(
-                dnsResults,
-                static result => result.Outcome == EndpointOutcome.Answered,
-                static addresses => $"DNS answers at {addresses}."
-            ),
-            DescribeMatches(
-                dnsResults,
-                static result => result.Outcome == EndpointOutcome.NotAsked,
-                static _ => "DNS was not asked, because the image lacks nslookup."
-            ),
-            DescribeMatches(
-                dnsResults,
-                static result => result.Outcome == EndpointOutcome.NotFound,
-                addresses =>
-                    $"DNS at {addresses} answers NXDOMAIN for {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
-                    + "because ACLs hide it. That is harmless unless applications use Consul's DNS. "
-                    + "To open it, use New-ConsulToken -For Dns."
+            Describe(dns[EndpointOutcome.Answered], static list => $"DNS answers at {list}."),
+            dns.Contains(EndpointOutcome.NotAsked) ? "DNS was not asked, because the image lacks nslookup." : null,
+            Describe(dns[EndpointOutcome.NotFound], list =>
+                $"DNS at {list} answers NXDOMAIN for {ClientEndpoints.GetDnsQueryName(subject.Observation)}, "
+                + "because ACLs hide it. That is harmless unless applications use Consul's DNS. "
+                + "To open it, use New-ConsulToken -For Dns."
             ),
         ];
-        bool isDenied = observation.Results.Any(static result => result.Outcome == EndpointOutcome.NotFound);
+
         string[] notes = [.. subject.Get(SetEvidence.Discovery).Describe(subject.Observation)];
         if (notes.Length > 0)
         {
             notes = [.. notes, "That concerns single applications, and not the servers."];
         }
 
-        return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with
-        {
-            IsNotable = isDenied || notes.Length > 0,
-        };
+        bool isDenied = observation.Results.Any(static result => result.Outcome == EndpointOutcome.NotFound);
+        string detail = string.Join(' ', notes.Concat(sentences.OfType<string>()));
+        return CheckVerdict.Passed(detail) with { IsNotable = isDenied || notes.Length > 0 };
 
-        static string? DescribeMatches(
-            IEnumerable<EndpointResult> results,
-            Func<EndpointResult, bool> filter,
-            Func<string, string> createSentence
-        )
-        {
-            string[] addresses = [.. results.Where(filter).Select(static result => $"{result.ClientEndpoint}")];
-            return addresses.Length > 0 ? createSentence(Phrases.List(addresses)) : null;
-        }
+        static string? Describe(IEnumerable<EndpointResult> results, Func<string, string> createSentence) =>
+            results.Any()
+                ? createSentence(Phrases.List(results.Select(static result => $"{result.ClientEndpoint}")))
+                : null;
     }
 
     private static string DescribeFailedStep(EndpointResult result) =>
@@ -317,16 +248,16 @@ internal static class ApplicationsCheck
         };
 
     // With a certificate from elsewhere, clients often expect the name server.<datacenter>.consul.
-    private static bool ShouldCertificateNameService(ObservedWorkload workload) =>
-        workload.Credentials is { ServerCertificate: not null } credentials
-        && (credentials.IsIssuedByChart || workload.CAConfigMap is not null);
+    private bool ShouldCertificateNameService() =>
+        subject.Workload.Credentials is { ServerCertificate: not null } credentials
+        && (credentials.IsIssuedByChart || subject.Workload.CAConfigMap is not null);
 
-    private static bool NeedsClientCertificate(CheckSubject subject, EndpointResult result) =>
+    private bool NeedsClientCertificate(EndpointResult result) =>
         result.ClientEndpoint is { Kind: EndpointKind.Https } endpoint
         && endpoint.Port.Target == endpoint.ListeningPort
         && (subject.Find(SetEvidence.Certificates) ?? []).Any(static certificate => certificate.AsksForClient);
 
-    private static string DescribeCA(CheckSubject subject) =>
+    private string DescribeCA() =>
         subject.Workload.Credentials.CACertificate is { } ca
             ? $"the entry '{ca.Key}' of the {ca.Kind} '{ca.Name}'"
             : "the CA";

@@ -52,12 +52,7 @@ internal static class DataCheck
             return CheckVerdict.Skipped($"{comparison.Detail} {reason}");
         }
 
-        return identity is null
-            ? comparison
-            : comparison with
-            {
-                Detail = $"{comparison.Detail} The data has the recorded identity.",
-            };
+        return identity is null ? comparison : comparison.Append("The data has the recorded identity.");
     }
 
     // The user has not asked for this comparison, so a gate passes if it was left out on purpose.
@@ -85,7 +80,7 @@ internal static class DataCheck
         IReadOnlyCollection<string> comparedServers = survey.Comparison.ComparedServers;
         return CheckVerdict
             .Passed($"{comparedServers.Count} servers hold the same intentions and config entries.")
-            .NameUnread("the entries", subject.Observation.Pods.Select(static pod => pod.Name).Except(comparedServers));
+            .NameUnread("the entries", subject.Observation.Pods.GetNames().Except(comparedServers));
     }
 
     private static CheckVerdict ReportSameData(CheckSubject subject, DataSurvey survey)
@@ -101,14 +96,12 @@ internal static class DataCheck
                 : CheckVerdict.Passed("The only server has the only copy of the data.");
         }
 
-        List<string> sentences = [$"{comparedCount} servers hold the same {Phrases.Count(survey.ItemCount, "item")}."];
-        if (externalCount > 0)
-        {
-            sentences.Add($"Not compared: {Phrases.Count(externalCount, "server")} outside of this pet set.");
-        }
-
-        sentences.AddRange(survey.OmissionNotes);
-        return CheckVerdict.Passed(string.Join(' ', sentences));
+        string summary = $"{comparedCount} servers hold the same {Phrases.Count(survey.ItemCount, "item")}.";
+        string external = $"Not compared: {Phrases.Count(externalCount, "server")} outside of this pet set.";
+        return CheckVerdict
+            .Passed(summary)
+            .Append(externalCount > 0 ? external : null)
+            .Append(string.Join(' ', survey.OmissionNotes));
     }
 
     // Returns why a part of the data or of the servers was not compared. Null if all were.
@@ -123,10 +116,7 @@ internal static class DataCheck
             );
         }
 
-        string[] unhealthyServers =
-        [
-            .. subject.Observation.Pods.Select(static pod => pod.Name).Except(survey.Comparison.ComparedServers),
-        ];
+        string[] unhealthyServers = [.. subject.Observation.Pods.GetNames().Except(survey.Comparison.ComparedServers)];
         if (unhealthyServers.Length > 0)
         {
             return CheckVerdict.Unknown(
@@ -166,9 +156,8 @@ internal static class DataCheck
         string detail = $"{differences}. {consequence} {remedy} {incompleteVerdict?.Detail}".TrimEnd();
 
         // A warning would hide from a gate that the check is incomplete.
-        return comparison.IncompleteServers.Count > 0 || incompleteVerdict is not null
-            ? CheckVerdict.Failed(detail, fix, servers)
-            : CheckVerdict.Warning(detail, fix, servers);
+        bool fails = comparison.IncompleteServers.Count > 0 || incompleteVerdict is not null;
+        return CheckVerdict.Fault(fails, detail, fix, servers);
     }
 
     // One server at a time, and the leader first, because a server without data gets a copy of what the leader has.
@@ -179,8 +168,8 @@ internal static class DataCheck
     )
     {
         PetSetObservation set = subject.Observation;
-        ObservedPod? leader = set.Pods.FirstOrDefault(pod => subject.Matcher.FindRaftId(pod) == set.Consul!.Leader?.Id);
-        ObservedPod[] differingPods = [.. set.Pods.Where(pod => servers.Contains(pod.Name))];
+        ObservedPod? leader = set.Pods.FirstOrDefault(subject.IsLeader);
+        ObservedPod[] differingPods = set.FindPods(pod => servers.Contains(pod.Name));
         ObservedPod target = differingPods.FirstOrDefault(pod => pod == leader) ?? differingPods[0];
         bool isPermanent = survey.Comparison.Gaps.Any(gap => gap.Server == target.Name && survey.IsPermanent(gap));
         if (target.KeepsData && !isPermanent)
@@ -219,24 +208,8 @@ internal static class DataCheck
         DataComparison comparison = survey.Comparison;
         string state =
             comparison.Majority.Count == 0 ? "No majority holds the same data." : "No majority has all data.";
-        var outvotedFollowers = new List<string>();
-        var serversWithRepairableGap = new List<string>();
-        foreach (ObservedPod pod in subject.Observation.Pods.Where(static pod => pod.KeepsData))
-        {
-            if (
-                comparison.IsOutvoted(pod.Name)
-                && subject.Matcher.FindRaftId(pod) != subject.Observation.Consul!.Leader?.Id
-            )
-            {
-                outvotedFollowers.Add(pod.Name);
-            }
-            else if (comparison.Gaps.Any(gap => gap.Server == pod.Name && !survey.IsPermanent(gap)))
-            {
-                serversWithRepairableGap.Add(pod.Name);
-            }
-        }
-
-        string[] serversToRestart = [.. outvotedFollowers, .. serversWithRepairableGap];
+        ObservedPod[] pods = subject.Observation.FindPods(static pod => pod.KeepsData);
+        string[] serversToRestart = pods.Where(IsOutvotedFollower).Union(pods.Where(HasRepairableGap)).GetNames();
         string question = $"which server is right, as {DataComparison.Runbook} explains.";
         return serversToRestart.Length == 0
             ? ($"{state} Decide {question}", null)
@@ -245,5 +218,10 @@ internal static class DataCheck
                     + $"{SnapshotWarning} If the difference remains, decide {question}",
                 new Suggestion.Restart(serversToRestart)
             );
+
+        bool IsOutvotedFollower(ObservedPod pod) => comparison.IsOutvoted(pod.Name) && !subject.IsLeader(pod);
+
+        bool HasRepairableGap(ObservedPod pod) =>
+            comparison.Gaps.Any(gap => gap.Server == pod.Name && !survey.IsPermanent(gap));
     }
 }

@@ -24,51 +24,43 @@ internal static class MeshCheck
             return ReportFaults(faults, subject);
         }
 
-        if (faults is not null && CheckUnreadableParts(subject, faults.View) is { } unreadVerdict)
+        if (faults is null)
         {
-            return unreadVerdict;
+            return CheckVerdict.Skipped("No injector of consul-k8s uses these servers.");
         }
 
-        string[] unreadParts = faults is null ? [] : [.. faults.View.UnreadParts.Select(static read => read.Part)];
-        CheckVerdict? unhealthyVerdict = faults is null ? null : MeshHealth.Check(faults.View, subject.Observation);
-        if (unhealthyVerdict is not null)
-        {
-            return unhealthyVerdict.NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
-        }
-
-        if (faults is null || !faults.View.Injectors.Any())
-        {
-            string? scope = faults is { View.HasAllPods: false } ? "in this namespace " : null;
-            return CheckVerdict
-                .Skipped($"No injector of consul-k8s {scope}uses these servers.")
-                .NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0);
-        }
-
-        string[] notes = [.. MeshHealth.GetNotes(faults.View), .. faults.GetNotes(withResources: false)];
-        string resources = faults.View is { Resources: { } customResources, Entries: not null }
-            ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
-            : string.Empty;
-        string summary = $"Found no fault of the mesh in {Phrases.Count(faults.View.Pods.Count, "Pod")}{resources}.";
-        return CheckVerdict.Passed(string.Join(' ', [summary, .. notes])) with { IsNotable = notes.Length > 0 };
-    }
-
-    private static CheckVerdict? CheckUnreadableParts(CheckSubject subject, MeshView view)
-    {
+        MeshView view = faults.View;
         foreach ((string part, ObservedFailure? failure) in view.UnreadParts)
         {
             if (failure is { IsDenied: false })
             {
                 CheckVerdict verdict = subject.ReportUnreadable(part, failure);
-                return failure.ErrorId == ErrorId.ServerLacksMemory
-                    ? verdict with
-                    {
-                        Fix = CapacityChecks.SuggestHigherMemoryLimit(subject),
-                    }
-                    : verdict;
+                bool lacksMemory = failure.ErrorId == ErrorId.ServerLacksMemory;
+                return lacksMemory ? verdict with { Fix = CapacityChecks.SuggestHigherMemoryLimit(subject) } : verdict;
             }
         }
 
-        return null;
+        CheckVerdict? result = MeshHealth.Check(view, subject.Observation);
+        if (result is null && !view.Injectors.Any())
+        {
+            string? scope = view.HasAllPods ? null : "in this namespace ";
+            result = CheckVerdict.Skipped($"No injector of consul-k8s {scope}uses these servers.");
+        }
+
+        string[] unreadParts = [.. view.UnreadParts.Select(static read => read.Part)];
+        return result?.NameUnread(string.Join(", ", unreadParts), unreadParts.Length > 0) ?? ReportSuccess(faults);
+    }
+
+    private static CheckVerdict ReportSuccess(MeshFaults faults)
+    {
+        string resources = faults.View is { Resources: { } customResources, Entries: not null }
+            ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
+            : string.Empty;
+        string summary = $"Found no fault of the mesh in {Phrases.Count(faults.View.Pods.Count, "Pod")}{resources}.";
+        return CheckVerdict
+            .Passed(summary)
+            .AddNote(MeshHealth.DescribeBrokenSidecars(faults.View))
+            .AddNote(string.Join(' ', faults.GetNotes(withResources: false)));
     }
 
     private static CheckVerdict ReportFaults(MeshFaults faults, CheckSubject subject)

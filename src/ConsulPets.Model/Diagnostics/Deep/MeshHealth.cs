@@ -41,22 +41,17 @@ internal static class MeshHealth
         var view = new MeshView(set.ObservedAt, set.Consul?.Datacenter) { Resources = judgedResources };
         string summary = $"Found no fault in the status of {Phrases.Count(judgedResources.Length, "custom resource")}.";
         CheckVerdict verdict = CheckResources(view, set, [.. injector.LivePods]) ?? CheckVerdict.Passed(summary);
+        bool hasUnjudgedResources = judgedResources.Length < resources.Count;
         return verdict
-            .NameUnread(
-                "the resources whose entries another datacenter can manage",
-                judgedResources.Length < resources.Count
-            )
+            .NameUnread("the resources whose entries another datacenter can manage", hasUnjudgedResources)
             .NameUnread("the rest of the mesh, which -Deep reads", isUnread: true);
     }
 
-    public static IEnumerable<string> GetNotes(MeshView view)
-    {
-        if (FindBrokenSidecars(view) is [_, ..] sidecars)
-        {
-            yield return $"The sidecar is not ready in {MeshFaults.Describe(sidecars)}, which affects only these "
-                + "applications. Test-ConsulService shows why.";
-        }
-    }
+    public static string? DescribeBrokenSidecars(MeshView view) =>
+        FindBrokenSidecars(view) is [_, ..] sidecars
+            ? $"The sidecar is not ready in {MeshFaults.Describe(sidecars)}, which affects only these "
+                + "applications. Test-ConsulService shows why."
+            : null;
 
     // A Pod that has never had a node is not a fault of the mesh.
     private static MeshPod[] FindBrokenSidecars(MeshView view) =>

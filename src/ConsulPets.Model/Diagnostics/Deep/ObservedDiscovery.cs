@@ -28,12 +28,9 @@ internal sealed record ObservedDiscovery
             yield return $"The catalog was not searched. {failure.Message}";
         }
 
-        if (
-            Unavailable.TryGet(out IReadOnlyList<UnavailableService>? services, out _)
-            && services is [var firstService, ..]
-        )
+        if (Unavailable.IfRead() is [var firstService, ..] services)
         {
-            string names = Phrases.List([.. services.Select(static service => $"'{service.Name}'")]);
+            string names = Phrases.List(services.Select(static service => $"'{service.Name}'"));
             string reason =
                 firstService.Output.Length == 0 ? "is critical." : $"reports: {LogTail.Quote(firstService.Output)}";
             Advice testAdvice = Advice.Run(
@@ -44,9 +41,9 @@ internal sealed record ObservedDiscovery
                 + $"The check '{firstService.Check}' {reason} {testAdvice.Format(set.Workload.Scope)}.";
         }
 
-        if (DeadInstances.TryGet(out IReadOnlyList<StalePet>? instances, out _) && instances.Count > 0)
+        if (DeadInstances.IfRead() is [_, ..] instances)
         {
-            string names = Phrases.List([.. instances.Select(static instance => $"'{instance.Name}'")]);
+            string names = Phrases.List(instances.Select(static instance => $"'{instance.Name}'"));
             Advice findAdvice = Advice.Run(
                 "To list such instances",
                 $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster"
@@ -55,15 +52,10 @@ internal sealed record ObservedDiscovery
                 + $"Test-ConsulService shows whether they receive traffic. {findAdvice.Format(set.Workload.Scope)}.";
         }
 
-        if (!Sessions.TryGet(out IReadOnlyList<ObservedSession>? sessions, out _))
-        {
-            yield break;
-        }
-
         // The check of a server's node passes as long as the server runs.
         ObservedSession[] endlessSessions =
         [
-            .. sessions.Where(session =>
+            .. (Sessions.IfRead() ?? []).Where(session =>
                 !session.HasTtlOrCustomCheck
                 && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)
             ),

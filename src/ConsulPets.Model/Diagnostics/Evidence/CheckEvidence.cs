@@ -7,7 +7,7 @@ namespace ConsulPets.Diagnostics;
 internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence collected)
 {
     private readonly List<(string Name, ObservedFailure Failure)> gaps = [];
-    private (string Name, ObservedFailure Failure)? missingRequirement;
+    private CheckVerdict? earlyVerdict;
     private ObservedFailure? skipReason;
     private ObservedFailure? unknownReason;
 
@@ -18,9 +18,9 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
         {
             return Limit(NameGaps(check()));
         }
-        catch (InvalidOperationException) when (missingRequirement is var (name, failure))
+        catch (InvalidOperationException) when (earlyVerdict is not null)
         {
-            return CheckVerdict.Unreadable(name, failure, set.Workload);
+            return earlyVerdict;
         }
         catch (Exception exception)
         {
@@ -33,15 +33,16 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
     /// reason, or as Skipped if only a permission is missing.
     /// </summary>
     public T Get<T>(EvidenceKey<T> key)
-        where T : class
-    {
-        if (collected.GetResult(key).TryGet(out T? value, out ObservedFailure? failure))
-        {
-            return value;
-        }
+        where T : class =>
+        collected.GetResult(key).TryGet(out T? value, out ObservedFailure? failure)
+            ? value
+            : throw EndWith(CheckVerdict.Unreadable(key.Name, failure, set.Workload));
 
-        missingRequirement = (key.Name, failure);
-        throw new InvalidOperationException($"Cannot read {key.Name}. {failure.Message}");
+    /// <summary>Returns the exception that ends the check with a verdict.</summary>
+    public InvalidOperationException EndWith(CheckVerdict verdict)
+    {
+        earlyVerdict = verdict;
+        return new InvalidOperationException(verdict.Detail);
     }
 
     /// <summary>
@@ -68,30 +69,14 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
     /// Returns null if the read has failed. The check is then Unknown, or Skipped if only a permission is missing.
     /// </summary>
     public T? Require<T>(Result<T> result)
-        where T : class
-    {
-        if (!result.TryGet(out T? value, out ObservedFailure? failure))
-        {
-            AddFailure(failure);
-        }
-
-        return value;
-    }
+        where T : class => GetOrRecord(result, AddFailure);
 
     /// <summary>
     /// Returns null if the read has failed. The check is then Skipped, which suits a read that always fails in some
     /// healthy clusters.
     /// </summary>
     public T? RequireOrSkip<T>(Result<T> result)
-        where T : class
-    {
-        if (!result.TryGet(out T? value, out ObservedFailure? failure))
-        {
-            skipReason ??= failure;
-        }
-
-        return value;
-    }
+        where T : class => GetOrRecord(result, failure => skipReason ??= failure);
 
     /// <inheritdoc cref="RequireOrSkip{T}(Result{T})"/>
     public T? RequireOrSkip<T>(EvidenceKey<T> key)
@@ -99,15 +84,7 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
 
     /// <summary>Returns null if a requested probe has not run. The check is then Unknown, even if denied.</summary>
     public T? RequireProbe<T>(Result<T> result)
-        where T : class
-    {
-        if (!result.TryGet(out T? value, out ObservedFailure? failure))
-        {
-            unknownReason ??= failure;
-        }
-
-        return value;
-    }
+        where T : class => GetOrRecord(result, failure => unknownReason ??= failure);
 
     public void AddFailure(ObservedFailure failure)
     {
@@ -125,6 +102,17 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
         failure.ErrorId == ErrorId.KubernetesForbidden
             ? $"{failure.Message} For the roles, see the help of Test-ConsulService."
             : $"{failure.Message} {failure.Advice.Format(set.Workload.Scope)}";
+
+    private static T? GetOrRecord<T>(Result<T> result, Action<ObservedFailure> record)
+        where T : class
+    {
+        if (!result.TryGet(out T? value, out ObservedFailure? failure))
+        {
+            record(failure);
+        }
+
+        return value;
+    }
 
     private CheckVerdict NameGaps(CheckVerdict verdict)
     {
@@ -147,12 +135,6 @@ internal sealed class CheckEvidence(PetSetObservation set, CollectedEvidence col
         }
 
         string reason = Describe(failure, set);
-        if (unknownReason is not null)
-        {
-            return CheckVerdict.Unknown(reason);
-        }
-
-        CheckResult result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-        return verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" };
+        return unknownReason is null ? verdict.SkipIfPassed().Append(reason) : CheckVerdict.Unknown(reason);
     }
 }

@@ -33,7 +33,7 @@ internal static class MeshCACheck
 
         if (trial is { IsSigned: true })
         {
-            return certificates with { Detail = $"{certificates.Detail} The CA has signed a new certificate." };
+            return certificates.Append("The CA has signed a new certificate.");
         }
 
         if (trial is { RecentCertificates: > 0 and int count })
@@ -41,7 +41,7 @@ internal static class MeshCACheck
             string note =
                 $"The CA is busy: it has signed {Phrases.Count(count, "certificate")} in ten seconds, "
                 + "and a rate limit has refused the check's own request.";
-            return certificates with { Detail = $"{certificates.Detail} {note}", IsNotable = true };
+            return certificates.AddNote(note);
         }
 
         CheckVerdict verdict = CheckLogs(subject, certificates);
@@ -51,9 +51,9 @@ internal static class MeshCACheck
         }
 
         // Only a missing permission is a lasting reason to pass without a certificate.
-        if (verdict.Result == CheckResult.Passed && trial is { IsDenied: false })
+        if (trial is { IsDenied: false })
         {
-            verdict = verdict with { Result = CheckResult.Skipped };
+            verdict = verdict.SkipIfPassed();
         }
 
         string reason = trial?.Reason ?? "that needs -Deep";
@@ -77,8 +77,7 @@ internal static class MeshCACheck
         };
         return CheckVerdict.Warning(
             $"Consul has refused each request for a mesh certificate for {SigningTrial.MaxExcuseTime.Seconds} seconds: "
-                + $"{QuoteError(error)} {advice} {Runbook}",
-            null
+                + $"{QuoteError(error)} {advice} {Runbook}"
         );
     }
 
@@ -89,10 +88,7 @@ internal static class MeshCACheck
             return subject.Read(SetEvidence.MeshCA).Failure switch
             {
                 null when subject.HasLeader => CheckVerdict.Skipped("The service mesh is off."),
-                { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed(
-                    $"{Harm}. {failure.Message}",
-                    null
-                ),
+                { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed($"{Harm}. {failure.Message}"),
                 var failure => CapacityChecks.SkipAsUnreadable("the mesh CA", failure),
             };
         }
@@ -119,10 +115,9 @@ internal static class MeshCACheck
             verdicts.Add(CheckExpiry("intermediate", intermediate, IntermediateAdvice, now) with { LacksCause = true });
         }
 
-        CheckVerdict? failedVerdict = verdicts.Find(static verdict => verdict.Result == CheckResult.Failed);
-        CheckVerdict? warning = verdicts.Find(static verdict => verdict.Result == CheckResult.Warning);
+        CheckVerdict worst = verdicts.MaxBy(static verdict => verdict.Result)!;
         string details = string.Join(' ', verdicts.Select(static verdict => verdict.Detail));
-        return failedVerdict ?? warning ?? CheckVerdict.Passed(details);
+        return worst.IsFinding ? worst : CheckVerdict.Passed(details);
     }
 
     private static CheckVerdict CheckExpiry(string kind, MeshCertificate certificate, string advice, DateTimeOffset now)
@@ -132,12 +127,12 @@ internal static class MeshCACheck
         string date = FormattableString.Invariant($"{certificate.NotAfter.UtcDateTime:yyyy-MM-dd}");
         if (remainingTime <= TimeSpan.Zero)
         {
-            return CheckVerdict.Failed($"{name} expired on {date}. {advice}", null);
+            return CheckVerdict.Failed($"{name} expired on {date}. {advice}");
         }
 
         var observed = new ObservedCertificate(kind, certificate.NotAfter) { NotBefore = certificate.NotBefore };
         return observed.IsNearEnd(now, ObservedCertificate.ExpiryWarningPeriod)
-            ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
+            ? CheckVerdict.Warning($"{name} expires on {date}. {advice}")
             : CheckVerdict.Passed($"{name} is valid until {date}.");
     }
 
@@ -150,20 +145,17 @@ internal static class MeshCACheck
             return CheckVerdict.Skipped("The service mesh has no CA yet.");
         }
 
-        string reason = error is null
-            ? "The cause is not known."
-            : $"The leader logs: {LogTail.Quote(error.Text)} {Runbook}";
-        return CheckVerdict.Failed($"{Harm}, because the mesh has no CA. {reason}", null) with
-        {
-            LacksCause = error is null,
-        };
+        var verdict = CheckVerdict.Failed($"{Harm}, because the mesh has no CA.");
+        return error is null
+            ? verdict.AddUnknownCause()
+            : verdict.Append($"The leader logs: {LogTail.Quote(error.Text)} {Runbook}");
     }
 
     private static CheckVerdict ReportFault(CheckSubject subject, SigningAttempt fault, MeshCASettings? settings)
     {
         if (fault.Result == SigningResult.TimedOut)
         {
-            return CheckVerdict.Failed($"{Harm}, because the CA does not respond. {Runbook}", null);
+            return CheckVerdict.Failed($"{Harm}, because the CA does not respond. {Runbook}");
         }
 
         // If the CA has not started, only the log says why.
@@ -173,7 +165,7 @@ internal static class MeshCACheck
         if (error.Contains("Vault is sealed", StringComparison.Ordinal))
         {
             string? delay = startError is null ? null : " The leader then starts the CA within five minutes.";
-            return CheckVerdict.Failed($"{finding} Unseal Vault.{delay}", null);
+            return CheckVerdict.Failed($"{finding} Unseal Vault.{delay}");
         }
 
         if (settings is { HasVaultToken: true } && error.Contains("Code: 403", StringComparison.Ordinal))
@@ -184,7 +176,7 @@ internal static class MeshCACheck
             );
         }
 
-        return CheckVerdict.Failed($"{finding} {Runbook}", null);
+        return CheckVerdict.Failed($"{finding} {Runbook}");
     }
 
     // The other settings stay, and the token appears neither in the command nor in the history.
@@ -234,11 +226,7 @@ internal static class MeshCACheck
             );
         }
 
-        return certificates with
-        {
-            Detail = $"{certificates.Detail} The CA has failed in the last minutes: {QuoteError(lastError.Text)}",
-            IsNotable = true,
-        };
+        return certificates.AddNote($"The CA has failed in the last minutes: {QuoteError(lastError.Text)}");
     }
 
     private static string QuoteError(string line) =>

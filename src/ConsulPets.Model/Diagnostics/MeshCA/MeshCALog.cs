@@ -21,15 +21,10 @@ internal sealed partial class MeshCALog
             .Select(static line => line.Time)
             .DefaultIfEmpty(DateTimeOffset.MinValue)
             .Max();
-        logs =
-        [
-            .. allLogs.Select(log =>
-                log with
-                {
-                    Lines = [.. RepeatedLine.GetCurrentWarnings(log).Where(line => line.Time > lastStart)],
-                }
-            ),
-        ];
+        logs = [.. allLogs.Select(log => log with { Lines = GetCurrentLines(log) })];
+
+        LogLine[] GetCurrentLines(LogTail log) =>
+            [.. RepeatedLine.GetCurrentWarnings(log).Where(line => line.Time > lastStart)];
     }
 
     /// <summary>Whether a server has failed to start the CA. It can have been the leader only for a moment.</summary>
@@ -68,22 +63,15 @@ internal sealed partial class MeshCALog
 
     [GeneratedRegex(
         "initialized (the Connect|primary datacenter|secondary datacenter) CA"
-            + "|CA provider config updated|CA rotated to new root",
-        RegexOptions.CultureInvariant
+            + "|CA provider config updated|CA rotated to new root"
     )]
     private static partial Regex StartPattern();
 
     // A leader of Consul 1.8 gives up its leadership instead.
-    [GeneratedRegex(
-        "to initialize Connect CA|failed to establish leadership.*(provider|certificate)",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex("to initialize Connect CA|failed to establish leadership.*(provider|certificate)")]
     private static partial Regex StartErrorPattern();
 
     // Any client can cause other errors, for example with an invalid name.
-    [GeneratedRegex(
-        "error issuing cert|CA is uninitialized|CA (root|provider) is nil|(root|intermediate) expired",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex("error issuing cert|CA is uninitialized|CA (root|provider) is nil|(root|intermediate) expired")]
     private static partial Regex SigningErrorPattern();
 }

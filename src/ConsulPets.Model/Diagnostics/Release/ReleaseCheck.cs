@@ -20,11 +20,8 @@ internal static partial class ReleaseCheck
     public static CheckVerdict Run(CheckSubject subject)
     {
         ObservedWorkload servers = subject.Observation.Workload;
-        CheckVerdict verdict = Evaluate(
-            subject.Get(SetEvidence.Release),
-            subject.Observation.ObservedAt,
-            subject.IsDeep
-        );
+        ObservedRelease release = subject.Get(SetEvidence.Release);
+        CheckVerdict verdict = Evaluate(release, subject.Observation.ObservedAt, subject.IsDeep);
         return servers is { ReleaseChange.IsHeld: true, IsOnDelete: true } ? DescribeHold(servers, verdict) : verdict;
     }
 
@@ -58,15 +55,11 @@ internal static partial class ReleaseCheck
             return AddJob(CheckVerdict.Skipped($"{subject} is being uninstalled."), release.Job);
         }
 
-        var finding = new CheckVerdict(
-            isDeep && revision.IsOnlyConsul ? CheckResult.Failed : CheckResult.Warning,
-            string.Empty,
-            new Suggestion.Show($"helm history {release.Name}"),
-            [release.Name]
-        );
+        var showHistory = new Suggestion.Show($"helm history {release.Name}");
+        var finding = CheckVerdict.Fault(isDeep && revision.IsOnlyConsul, subject, showHistory, release.Name);
         return revision.IsPending
-            ? DescribePending(release, revision, subject, finding, now)
-            : DescribeFailure(release, revision, subject, finding);
+            ? DescribePending(release, revision, finding, now)
+            : DescribeFailure(release, revision, finding);
     }
 
     // The command that has taken the hold also completes a pending revision, so no other advice applies.
@@ -75,31 +68,20 @@ internal static partial class ReleaseCheck
         ReleaseChange change = servers.ReleaseChange!;
         string command = change.RollbackTo is null ? "Update-ConsulRelease" : "Undo-ConsulRelease";
         string detail =
-            Invariant(
-                $"{command} has not completed revision {change.Revision} of the Helm release '{servers.Release}'. "
-            )
+            $"{command} has not completed revision {change.Revision} of the Helm release '{servers.Release}'. "
             + "It holds the servers, so a plain 'helm upgrade' does not reach them. "
             + "If that command is no longer running, run it again, or go back.";
-        return new CheckVerdict(
-            verdict.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
-            detail,
-            new Suggestion.Show($"Undo-ConsulRelease {servers.Release} -WhatIf"),
-            [servers.Release!]
-        );
+        var preview = new Suggestion.Show($"Undo-ConsulRelease {servers.Release} -WhatIf");
+        return CheckVerdict.Fault(verdict.Result == CheckResult.Failed, detail, preview, servers.Release!);
     }
 
-    private static CheckVerdict DescribeFailure(
-        ObservedRelease release,
-        ReleaseRevision revision,
-        string subject,
-        CheckVerdict finding
-    )
+    private static CheckVerdict DescribeFailure(ObservedRelease release, ReleaseRevision revision, CheckVerdict finding)
     {
         string state = revision.Status == "failed" ? "has failed" : $"is {revision.Status}";
         if (release.Job is not null)
         {
             string quotation = LogExcerpt.Quote(revision.Reason, maxWords: 15);
-            return AddJob(finding with { Detail = $"{subject} {state}: {quotation}" }, release.Job);
+            return AddJob(finding.Append($"{state}: {quotation}"), release.Job);
         }
 
         string? remedy = RefusedDeletionPattern().IsMatch(revision.Reason)
@@ -110,10 +92,9 @@ internal static partial class ReleaseCheck
         // After a timeout, other checks report each Pod that is still not ready.
         bool hasTimedOut = TimeoutPattern().IsMatch(revision.Reason);
         bool wasApplied = hasTimedOut && !UnappliedPattern().IsMatch(revision.Reason);
-        return finding with
+        return finding.Append($"{state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)}{remedy}") with
         {
             Result = wasApplied ? CheckResult.Warning : finding.Result,
-            Detail = $"{subject} {state}, and can be partly applied: {LogExcerpt.Quote(revision.Reason)}{remedy}",
             LacksCause = remedy is null,
             IsMinor = hasTimedOut,
         };
@@ -122,15 +103,14 @@ internal static partial class ReleaseCheck
     private static CheckVerdict DescribePending(
         ObservedRelease release,
         ReleaseRevision revision,
-        string subject,
         CheckVerdict finding,
         DateTimeOffset now
     )
     {
-        string state = $"{subject} began {Progress.FormatAge(now - revision.Created)}, and is {revision.Status}.";
+        finding = finding.Append($"began {Progress.FormatAge(now - revision.Created)}, and is {revision.Status}.");
         if (release.Job is { } job && HasLastingFault(job, now))
         {
-            return AddJob(finding with { Detail = state }, job);
+            return AddJob(finding, job);
         }
 
         bool hasNothingToWaitFor =
@@ -138,20 +118,17 @@ internal static partial class ReleaseCheck
             && objects.All(item => item.IsSettled && !(now - item.LastWrite < MaxReactionTime));
         if (!hasNothingToWaitFor && now - revision.Created < MaxUpgradeTime)
         {
-            return AddJob(CheckVerdict.Skipped($"{state} Helm can still be running."), release.Job) with { Fix = null };
+            var skipped = CheckVerdict.Skipped($"{finding.Detail} Helm can still be running.");
+            return AddJob(skipped, release.Job) with { Fix = null };
         }
 
         // The objects usually have the values of this revision, and '--reuse-values' would revert them.
-        return finding with
-        {
-            Detail =
-                $"{state} Helm was probably killed, and refuses each upgrade. If no Helm is running, save these "
-                + $"values with the suggested command, delete the Secret '{revision.Secret}', "
-                + "and run 'helm upgrade --install' with the saved values.",
-            Fix = new Suggestion.Show(
-                $"helm get values {release.Name} --revision {(int)revision.Number} --output yaml"
-            ),
-        };
+        string remedy =
+            "Helm was probably killed, and refuses each upgrade. If no Helm is running, save these "
+            + $"values with the suggested command, delete the Secret '{revision.Secret}', "
+            + "and run 'helm upgrade --install' with the saved values.";
+        ShellCommand showValues = $"helm get values {release.Name} --revision {(int)revision.Number} --output yaml";
+        return finding.Append(remedy) with { Fix = new Suggestion.Show(showValues) };
     }
 
     // A Job replaces a failed Pod, so the fault dates from its first attempt.
@@ -176,25 +153,20 @@ internal static partial class ReleaseCheck
         if (job.Explanation is not { } explanation)
         {
             string rejection = $"The {job.Id} cannot create a Pod: {LogExcerpt.Quote(job.CreationFailure!.Message)}";
-            return verdict with { Detail = $"{verdict.Detail} {rejection}", Fix = job.Id.SuggestDescribe() };
+            return verdict.Append(rejection) with { Fix = job.Id.SuggestDescribe() };
         }
 
         string? problem = explanation.Pod.IsWorking ? null : $" {explanation.Pod.Describe()}";
-        return explanation.AddTo(
-            verdict with
-            {
-                Detail = $"{verdict.Detail} The {job.Id} has not completed.{problem}",
-            }
-        );
+        return explanation.AddTo(verdict.Append($"The {job.Id} has not completed.{problem}"));
     }
 
     [GeneratedRegex(@"\b(delete|deleting|deletion)\b.*\b(forbidden|denied)\b", RegexOptions.IgnoreCase)]
     private static partial Regex RefusedDeletionPattern();
 
-    [GeneratedRegex("deadline exceeded|timed out waiting", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("deadline exceeded|timed out waiting")]
     private static partial Regex TimeoutPattern();
 
     // A hook, a webhook, or a write can time out too.
-    [GeneratedRegex("hook|cannot patch|failed to (create|apply)|apply failed", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("hook|cannot patch|failed to (create|apply)|apply failed")]
     private static partial Regex UnappliedPattern();
 }

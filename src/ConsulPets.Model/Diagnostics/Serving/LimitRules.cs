@@ -40,7 +40,10 @@ internal static class LimitRules
     public static Cause? FindCpuThrottling(Clues clues) =>
         FindCpuThrottling(clues.Set, clues.Evidence.Throttling, clues.Evidence.Limits);
 
-    public static Cause? FindCpuThrottling(
+    public static Cause? FindCpuThrottling(CheckSubject check) =>
+        FindCpuThrottling(check.Observation, check.Get(SetEvidence.Serving).Throttling, check.Get(SetEvidence.Limits));
+
+    private static Cause? FindCpuThrottling(
         PetSetObservation set,
         IReadOnlyList<ObservedThrottling> measurements,
         ObservedLimits limits
@@ -71,10 +74,9 @@ internal static class LimitRules
         string[] servers = [.. throttledServers.Select(static server => server.Pod)];
         double percent = throttledServers.Min(static throttling => throttling.Share) * 100;
         string share = Invariant($"{percent:0}%");
-        string verb = servers.Length == 1 ? "reaches" : "reach";
         string detail =
-            $"{Phrases.List(servers)} {verb} the CPU limit of {currentLimit} in {share} of the time, "
-            + "so requests are slow, and heartbeats and probes can fail.";
+            $"{Phrases.ListWithVerb(servers, "reaches", "reach")} the CPU limit of {currentLimit} "
+            + $"in {share} of the time, so requests are slow, and heartbeats and probes can fail.";
         string? helmNote = set.Workload.Release is null ? null : ", also in the Helm value 'server.resources'";
         return new Cause(CauseKind.CpuThrottled, ServingCheck.Name, detail, servers)
         {
@@ -91,27 +93,17 @@ internal static class LimitRules
     public static (string Setting, int Value)? FindConnectionLimit(PetSetObservation set, ObservedClient client)
     {
         ObservedServer? server = set.Servers.FirstOrDefault(server => server.Pod == client.Server);
-        if (server is null)
+        if (Listens("HTTPPort") || Listens("HTTPSPort"))
         {
-            return null;
+            return FindLimit("http_max_conns_per_client", "HTTPMaxConnsPerClient");
         }
 
-        if (
-            client.Port == server.FindIntegerSetting("HTTPPort")
-            || client.Port == server.FindIntegerSetting("HTTPSPort")
-        )
-        {
-            int httpLimit = server.FindIntegerSetting("HTTPMaxConnsPerClient") ?? 0;
-            return httpLimit > 0 ? ("http_max_conns_per_client", httpLimit) : null;
-        }
+        return Listens("ServerPort") ? FindLimit("rpc_max_conns_per_client", "RPCMaxConnsPerClient") : null;
 
-        if (client.Port == server.FindIntegerSetting("ServerPort"))
-        {
-            int rpcLimit = server.FindIntegerSetting("RPCMaxConnsPerClient") ?? 0;
-            return rpcLimit > 0 ? ("rpc_max_conns_per_client", rpcLimit) : null;
-        }
+        bool Listens(string portSetting) => client.Port == server?.FindIntegerSetting(portSetting);
 
-        return null;
+        (string, int)? FindLimit(string setting, string reportedName) =>
+            server!.FindIntegerSetting(reportedName) is > 0 and int limit ? (setting, limit) : null;
     }
 
     public static CheckVerdict? CheckConnections(PetSetObservation set, ObservedServing serving)
@@ -125,18 +117,14 @@ internal static class LimitRules
         string clientName = serving.Pods.TryGetValue(client.Address, out string? pod)
             ? $"The Pod '{pod}'"
             : $"The client {client.Address}";
-        string settingDescription = DescribeSetting(set, $"limits.{setting}");
-        string detail = string.Create(
-            CultureInfo.InvariantCulture,
+        string detail =
             $"{clientName} holds {limit} connections to {client.Server}, which is the limit, "
-                + $"so Consul refuses its further requests. "
-                + $"Unless the client leaks connections, raise {settingDescription}."
-        );
+            + "so Consul refuses its further requests. "
+            + $"Unless the client leaks connections, raise {DescribeSetting(set, $"limits.{setting}")}.";
+
         Suggestion? fix = null;
-        if (
-            set.Workload is { IsCreatedByModule: true, DeploymentTool: null }
-            && UnfinishedOperation.Describe(set.Workload) is null
-        )
+        bool isChangedByModule = set.Workload is { IsCreatedByModule: true, DeploymentTool: null };
+        if (isChangedByModule && UnfinishedOperation.Describe(set.Workload) is null)
         {
             var config = new JsonObject { ["limits"] = new JsonObject { [setting] = 2 * limit } };
             fix = new Suggestion.Change($" -ServerConfig {config}");
@@ -166,7 +154,7 @@ internal static class LimitRules
                 load.RefusedWrites >= MinRefusedWrites || load.RefusedReads >= MinRefusedReads
             ),
         ];
-        string[] servers = [.. refusingServers.Select(static load => load.Pod)];
+        string[] servers = refusingServers.GetNames();
         if (servers.Length == 0)
         {
             return null;
@@ -187,7 +175,7 @@ internal static class LimitRules
     /// <summary>Returns the servers whose rate limit lets no write through. Consul rounds the rate down.</summary>
     public static string[] FindServersWithZeroWriteRate(PetSetObservation set)
     {
-        return [.. set.Servers.Where(IsEnforcing).Where(HasZeroRate).Select(static server => server.Pod)];
+        return set.Servers.Where(IsEnforcing).Where(HasZeroRate).GetNames();
 
         static bool HasZeroRate(ObservedServer server)
         {

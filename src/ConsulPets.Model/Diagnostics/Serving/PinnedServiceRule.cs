@@ -20,12 +20,9 @@ internal static class PinnedServiceRule
             return null;
         }
 
-        string[] readyServers =
-        [
-            .. set
-                .Pods.Where(static pod => pod is { Ready: true, Deleting: false, IsOutsideService: false })
-                .Select(static pod => pod.Name),
-        ];
+        string[] readyServers = set
+            .Pods.Where(static pod => pod is { Ready: true, Deleting: false, IsOutsideService: false })
+            .GetNames();
         ListedService? pinnedService = services
             .Where(service => service.Name == clientService || service.Name == set.Workload.ServiceName)
             .Where(static service => service is { Temporary: null, Servers.Count: > 0 })
@@ -36,17 +33,15 @@ internal static class PinnedServiceRule
         }
 
         string name = pinnedService.Name;
-        string problem = $"The Service '{name}' selects only {Phrases.List([.. pinnedService.Servers])}.";
+        string problem = $"The Service '{name}' selects only {Phrases.List(pinnedService.Servers)}.";
         string source = set.Workload.DeploymentTool is null ? string.Empty : " in the source of the Service";
         string remedy = $"Set its selector to {set.Workload.Selector}{source}.";
         Suggestion fix = SuggestFix(set.Workload, pinnedService);
-        return readyServers.Intersect(pinnedService.Servers).Any()
-            ? CheckVerdict.Warning($"{problem} The other servers cannot take over its clients. {remedy}", fix, name)
-            : CheckVerdict.Failed(
-                $"{problem} No ready server matches it, so its clients cannot reach Consul. {remedy}",
-                fix,
-                name
-            );
+        bool isOutage = !readyServers.Intersect(pinnedService.Servers).Any();
+        string harm = isOutage
+            ? "No ready server matches it, so its clients cannot reach Consul."
+            : "The other servers cannot take over its clients.";
+        return CheckVerdict.Fault(isOutage, $"{problem} {harm} {remedy}", fix, name);
     }
 
     private static Suggestion SuggestFix(ObservedWorkload workload, ListedService service)

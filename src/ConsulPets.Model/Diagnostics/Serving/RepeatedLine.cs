@@ -54,29 +54,16 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
 
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
     public static bool IsWorthParsing(string line) =>
-        !RoutineLevelPattern().IsMatch(line)
-        || MeshCALog.ShowsStart(line)
-        || RecoveryMessages.Any(text => line.Contains(text, StringComparison.Ordinal));
+        !RoutineLevelPattern().IsMatch(line) || MeshCALog.ShowsStart(line) || ShowsRecovery(line);
 
     /// <summary>Returns the warnings and errors that are about the present state of a program.</summary>
     public static LogLine[] GetCurrentWarnings(LogTail log)
     {
-        var lines = new List<LogLine>();
-        foreach (LogLine line in log.Lines.Reverse())
-        {
-            if (RecoveryMessages.Any(text => line.Text.Contains(text, StringComparison.Ordinal)))
-            {
-                break;
-            }
-
-            if (line.Level >= ConsulLogLevel.Warning && !OwnRequests.IsAboutProbe(line.Text))
-            {
-                lines.Add(line);
-            }
-        }
-
-        lines.Reverse();
-        return [.. lines];
+        IEnumerable<LogLine> lines = log.Lines.Reverse().TakeWhile(static line => !ShowsRecovery(line.Text)).Reverse();
+        return
+        [
+            .. lines.Where(static line => line.Level >= ConsulLogLevel.Warning && !OwnRequests.IsAboutProbe(line.Text)),
+        ];
     }
 
     /// <summary>
@@ -90,16 +77,12 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
     )
     {
         TimeSpan toleratedPause = origin == LogOrigin.Controller ? ToleratedControllerPause : ToleratedPause;
-        RepeatedLine[] lines =
+        return
         [
             .. logs.SelectMany(log => FindOngoingSeries(log, window ?? RecentWindow, toleratedPause, now))
                 .GroupBy(static series => series.Signature)
                 .Select(series => Merge(series, origin))
-                .Where(static line => !line.Meaning.IsRoutine),
-        ];
-        return
-        [
-            .. lines
+                .Where(static line => !line.Meaning.IsRoutine)
                 .OrderBy(RankHarmfulFirst)
                 .ThenByDescending(static line => line.Last.Level)
                 .ThenByDescending(static line => line.Lines.Count),
@@ -159,6 +142,8 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
             ? LogExcerpt.Quote($"{GetMessage(Last).TrimEnd(':')}: {error}")
             : LogTail.Quote(Text);
     }
+
+    private static bool ShowsRecovery(string line) => RecoveryMessages.Any(line.Contains);
 
     private static IEnumerable<LineSeries> FindOngoingSeries(
         LogTail log,
@@ -229,20 +214,17 @@ internal sealed partial record RepeatedLine(IReadOnlyList<LogLine> Lines, IReadO
 
     [GeneratedRegex(
         """\[(INFO|DEBUG|TRACE)\]|"@?level":"(info|debug|trace)"|\t(INFO|DEBUG)\t|^I\d{4}\s""",
-        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+        RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex RoutineLevelPattern();
 
-    [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})")]
     private static partial Regex SenderPattern();
 
-    [GeneratedRegex(
-        """( err(or)?=|"err(or)?":\ )("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex("""( err(or)?=|"err(or)?":\ )("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""")]
     private static partial Regex ErrorPattern();
 
-    [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""")]
     private static partial Regex ValuesPattern();
 
     /// <summary>The lines of one Pod that have the same signature, oldest first.</summary>

@@ -1,6 +1,3 @@
-using System.Globalization;
-using static System.FormattableString;
-
 namespace ConsulPets.Diagnostics;
 
 /// <summary>Decides whether the Services exist, and lead to ports on which the servers listen.</summary>
@@ -79,15 +76,13 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         }
 
         var matcher = new ServerMatcher(set);
-        return SelectorOutage.Find(selector, [.. set.Pods.Where(pod => !HasFailed(pod))]);
+        return SelectorOutage.Find(selector, set.FindPods(pod => !HasFailed(pod)));
 
         bool HasFailed(ObservedPod pod) => matcher.FindMember(pod) is { Status: ConsulMemberStatus.Failed };
     }
 
     private ListedService[] FindServices(TemporarySelector selector) =>
-        serving.Services.TryGet(out IReadOnlyList<ListedService>? services, out _)
-            ? [.. services.Where(service => selector.HasSameLabels(service.Temporary))]
-            : [];
+        [.. (serving.Services.IfRead() ?? []).Where(service => selector.HasSameLabels(service.Temporary))];
 
     private string DescribeSelector(TemporarySelector selector, string[] services)
     {
@@ -112,12 +107,8 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             workload.Replicas > 1
                 ? "so its name does not resolve, and a new Pod cannot join the servers"
                 : "so its name does not resolve";
-        CheckVerdict? problem = CheckService(
-            services,
-            name,
-            consequence,
-            "'clusterIP: None', 'publishNotReadyAddresses: true', and "
-        );
+        const string Fields = "'clusterIP: None', 'publishNotReadyAddresses: true', and ";
+        CheckVerdict? problem = CheckService(services, name, consequence, Fields);
         return workload.Replicas > 1 || problem is null ? problem : problem with { Result = CheckResult.Warning };
     }
 
@@ -129,12 +120,8 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             return null;
         }
 
-        CheckVerdict? problem = CheckService(
-            services,
-            name,
-            "so applications that use it cannot reach Consul",
-            string.Empty
-        );
+        const string Consequence = "so applications that use it cannot reach Consul";
+        CheckVerdict? problem = CheckService(services, name, Consequence, fields: string.Empty);
         if (problem is null || services.Any(service => service.Name == name))
         {
             return problem;
@@ -203,21 +190,13 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
                 if (ports is [var firstPort, ..] && listeningPorts.Length > 0 && !hasWorkingPort)
                 {
                     // Any other Service can be unused, so its fault is only a warning.
-                    CheckResult result =
-                        service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
-                    string problem = Invariant(
-                        $"Port {firstPort.Number} of the Service '{service.Name}' leads to {firstPort.DescribeTarget()}"
-                    );
-                    string explanation = string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"Consul's {kind.Name} listens on {listeningPorts[0]}, so applications cannot connect. "
-                            + $"Set 'targetPort' to {listeningPorts[0]}"
-                    );
-                    return new CheckVerdict(
-                        result,
-                        $"{problem}, but {explanation}{SourceNote}.",
+                    return CheckVerdict.Fault(
+                        fails: service.Name == serving.ClientService,
+                        $"Port {firstPort.Number} of the Service '{service.Name}' leads to "
+                            + $"{firstPort.DescribeTarget()}, but Consul's {kind.Name} listens on {listeningPorts[0]}, "
+                            + $"so applications cannot connect. Set 'targetPort' to {listeningPorts[0]}{SourceNote}.",
                         SuggestShowService(service.Name),
-                        [service.Name]
+                        service.Name
                     );
                 }
             }

@@ -9,6 +9,8 @@ internal static class ColdStartCheck
 {
     public const string Name = "ColdStart";
 
+    private const string CorrectImage = "Correct the image or its pull Secret.";
+
     public static CheckVerdict Run(CheckSubject subject)
     {
         ObservedStart start = subject.Get(SetEvidence.ColdStart);
@@ -48,7 +50,7 @@ internal static class ColdStartCheck
             detail = $"{DescribeRefusal(earlierStart)} {detail}";
         }
 
-        return CheckVerdict.Warning(detail, null);
+        return CheckVerdict.Warning(detail);
     }
 
     private static CheckVerdict ReportEarlierStart(EarlierStart earlierStart, StartDryRun dryRun)
@@ -56,13 +58,13 @@ internal static class ColdStartCheck
         string refusal = DescribeRefusal(earlierStart);
         if (dryRun.Consul is not { Version: not null, ValidationError: null })
         {
-            return CheckVerdict.Warning($"{refusal} Correct the setting.", null, [.. earlierStart.Servers]);
+            return CheckVerdict.Warning($"{refusal} Correct the setting.", null, earlierStart.Servers);
         }
 
         return CheckVerdict.Warning(
             $"{refusal} The newest revision works, so complete its rollout before a server restarts.",
             new Suggestion.Update(),
-            [.. earlierStart.Servers]
+            earlierStart.Servers
         );
     }
 
@@ -91,42 +93,31 @@ internal static class ColdStartCheck
         );
     }
 
-    // Yields null for each rule that finds no problem.
-    private static IEnumerable<StartProblem?> FindProblems(CheckSubject subject, ObservedStart start)
+    // Returns null for each rule that finds no problem.
+    private static StartProblem?[] FindProblems(CheckSubject subject, ObservedStart start)
     {
         PetSetObservation set = subject.Observation;
         StartDryRun dryRun = start.Trial!;
-        yield return StartRules.CheckDataIsPersistent(start);
-        yield return StartRules.FindVolumeWipe(set.Workload);
-        yield return CheckClaimsSurvive(set);
-        if (dryRun.Refusal is { } refusal)
-        {
-            yield return new StartProblem(refusal.Message, refusal.RecommendedAction);
-        }
-
-        yield return CheckNodes(subject);
-        foreach (StartProblem problem in StartRules.DescribeBrokenEntries(start))
-        {
-            yield return problem;
-        }
-
-        yield return CheckImageAndSettings(set.Workload, dryRun);
-        foreach (string image in dryRun.MissingImages)
-        {
-            yield return new StartProblem(
-                $"A node cannot get the image {image}.",
-                "Correct the image or its pull Secret."
-            );
-        }
-
-        if (set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start))
-        {
-            yield return StartRules.DescribeOrderedStartDeadlock(set.Workload);
-        }
-
-        yield return StartRules.CheckProbes(start);
+        bool deadlocks =
+            set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start);
         var joinRules = new JoinRules(set, start, dryRun.UnresolvedNames ?? [], isColdStart: true);
-        yield return joinRules.FindProblem(JoinRules.GetAddressesForNewPod(set, start));
+        return
+        [
+            StartRules.CheckDataIsPersistent(start),
+            StartRules.FindVolumeWipe(set.Workload),
+            CheckClaimsSurvive(set),
+            dryRun.Refusal is { } refusal ? new StartProblem(refusal.Message, refusal.RecommendedAction) : null,
+            CheckNodes(subject),
+            .. StartRules.DescribeBrokenEntries(start),
+            CheckImageAndSettings(set.Workload, dryRun),
+            .. dryRun.MissingImages.Select(static image => new StartProblem(
+                $"A node cannot get the image {image}.",
+                CorrectImage
+            )),
+            deadlocks ? StartRules.DescribeOrderedStartDeadlock(set.Workload) : null,
+            StartRules.CheckProbes(start),
+            joinRules.FindProblem(JoinRules.GetAddressesForNewPod(set, start)),
+        ];
     }
 
     private static string? DescribeUncheckedPart(CheckSubject subject, ObservedStart start) =>
@@ -205,7 +196,7 @@ internal static class ColdStartCheck
         {
             return new StartProblem(
                 $"A new Pod cannot use the image {workload.Image}, because {Phrases.EndWithPeriod(check.Problem)}",
-                "Correct the image or its pull Secret."
+                CorrectImage
             );
         }
 

@@ -38,9 +38,9 @@ internal static partial class StartCauses
 
         ObservedPod[] pods = FindUnjoinedPods(clues);
         Suggestion? fix = Remedies.SuggestReconnect(clues);
-        string verb = pods.Length == 1 ? "runs" : "run";
-        string detail = $"{Clues.FormatNames(pods)} {verb}, but cannot join the other servers. {problem.Detail}";
-        return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.GetNames(pods) : [])
+        string subject = Phrases.ListWithVerb(pods.GetNames(), "runs", "run");
+        string detail = $"{subject}, but cannot join the other servers. {problem.Detail}";
+        return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? pods.GetNames() : [])
         {
             Remedy = fix is null ? problem.Remedy : $"{problem.Remedy} {Remedies.ReconnectNote}",
             Fix = fix,
@@ -150,13 +150,10 @@ internal static partial class StartCauses
     }
 
     // The first letter depends on the version of Consul.
-    [GeneratedRegex(
-        "[Ff]ailed to (resolve|join) (?!token)",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
-    )]
+    [GeneratedRegex("[Ff]ailed to (resolve|join) (?!token)", RegexOptions.ExplicitCapture)]
     private static partial Regex JoinFailurePattern();
 
-    [GeneratedRegex(@"(?<=EventMemberJoin: \S+ )\S+", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"(?<=EventMemberJoin: \S+ )\S+")]
     private static partial Regex MemberJoinPattern();
 
     // lookup consul.shop.svc on 10.96.0.10:53: read udp 10.244.1.5:4711->10.96.0.10:53: i/o timeout
@@ -164,7 +161,7 @@ internal static partial class StartCauses
         @"lookup \S+ on (?<server>\S+):53: ((read|write|dial) \w+ \S+ )?"
             + @"(?<error>(\w+: )?(i/o timeout|connection refused|no route to host|network is unreachable|"
             + "operation not permitted|server misbehaving))",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+        RegexOptions.ExplicitCapture
     )]
     private static partial Regex FailedLookupPattern();
 

@@ -129,19 +129,15 @@ internal static partial class StartRules
         return new StartProblem($"The entry '{entry.Key}' of the {entry.Kind} '{entry.Name}' {flaw}.", remedy);
     }
 
-    [GeneratedRegex(
-        @"(?s)status/leader.*(grep|jq|case|test |\[ )|(test |\[ ).*status/leader|consul info.*leader",
-        RegexOptions.CultureInvariant
-    )]
+    [GeneratedRegex(@"(?s)status/leader.*(grep|jq|case|test |\[ )|(test |\[ ).*status/leader|consul info.*leader")]
     private static partial Regex LeaderTestPattern();
 
     // A path of the API, or a command of the CLI with its options.
-    [GeneratedRegex(@"/v1/[^\s""'|;]+|(?<![\w.-])consul +[a-z][^|;&\n]*", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"/v1/[^\s""'|;]+|(?<![\w.-])consul +[a-z][^|;&\n]*")]
     private static partial Regex RequestPattern();
 
     [GeneratedRegex(
-        @"^/v1/(agent|status)/|^consul +(?!operator|kv|catalog|acl|config|intention|watch|lock|snapshot)|[?&-]stale",
-        RegexOptions.CultureInvariant
+        @"^/v1/(agent|status)/|^consul +(?!operator|kv|catalog|acl|config|intention|watch|lock|snapshot)|[?&-]stale"
     )]
     private static partial Regex LocalRequestPattern();
 }

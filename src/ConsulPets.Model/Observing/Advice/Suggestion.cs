@@ -36,6 +36,8 @@ internal abstract record Suggestion
             )
         );
 
+    public static Suggestion DescribePod(string pod) => new Show($"kubectl describe pod {pod}");
+
     public static Suggestion ShowWarnings(string set) => new Show($"Get-ConsulPetLog {set} -Level Warning -Tail 20");
 
     /// <summary>Returns the command with which a finding ends if its cause is not known.</summary>

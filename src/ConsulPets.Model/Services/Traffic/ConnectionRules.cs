@@ -27,7 +27,7 @@ internal static class ConnectionRules
         ];
         if (failedTargets.Length == 0)
         {
-            string addresses = Phrases.List([.. targets.Select(static target => target.ToString())]);
+            string addresses = Phrases.List(targets.Select(static target => target.ToString()));
             return DescribeConnected(addresses, traffic.Origin, canBeInMesh || traffic.Origin.HasSidecar);
         }
 
@@ -43,16 +43,9 @@ internal static class ConnectionRules
             failedTargets.Select(target => DescribeFailure(target, traffic, deadAddresses.Contains(target.Host)))
         )!;
         fault = fault with { Target = [.. failedTargets.Select(static target => target.ToString())] };
-        if (failedTargets.Length == targets.Count)
-        {
-            return fault;
-        }
-
-        return fault with
-        {
-            Result = CheckResult.Warning,
-            Detail = $"{failedTargets.Length} of {targets.Count} connections failed. {fault.Detail}",
-        };
+        string detail = $"{failedTargets.Length} of {targets.Count} connections failed. {fault.Detail}";
+        bool haveAllFailed = failedTargets.Length == targets.Count;
+        return haveAllFailed ? fault : fault with { Result = CheckResult.Warning, Detail = detail };
     }
 
     public static CheckVerdict CheckConsulAddress(ConsulAddressTraffic consul)
@@ -83,24 +76,15 @@ internal static class ConnectionRules
         }
 
         CheckVerdict fault = DescribeFailure(target, traffic);
-        string detail = $"{subject} {fault.Detail}";
-        if (consul.Alternative is { } service && traffic.Results[service].Outcome == TrafficOutcome.Connected)
-        {
-            detail += $" To reach the servers, use their Service {service}.";
-        }
-
-        return fault with
-        {
-            Detail = detail,
-        };
+        fault = fault with { Detail = $"{subject} {fault.Detail}" };
+        return consul.Alternative is { } service && traffic.Results[service].Outcome == TrafficOutcome.Connected
+            ? fault.Append($"To reach the servers, use their Service {service}.")
+            : fault;
     }
 
     /// <summary>Returns only a warning for a short-lived Pod, which a correct NetworkPolicy can block.</summary>
-    public static CheckVerdict DescribeBlocked(string detail, TrafficOrigin origin)
-    {
-        detail = AppendFromPodAdvice(detail, origin);
-        return origin.IsTemporary ? CheckVerdict.Warning(detail, null) : CheckVerdict.Failed(detail, null);
-    }
+    public static CheckVerdict DescribeBlocked(string detail, TrafficOrigin origin) =>
+        CheckVerdict.Fault(fails: !origin.IsTemporary, AppendFromPodAdvice(detail, origin), null);
 
     private static string AppendFromPodAdvice(string detail, TrafficOrigin origin) =>
         origin.Caller is null ? $"{detail} To test as a caller that the policies allow, use -FromPod." : detail;
@@ -114,7 +98,7 @@ internal static class ConnectionRules
             detail = AppendFromPodAdvice($"{detail} NetworkPolicies can also refuse it.", origin);
         }
 
-        return CheckVerdict.Failed(detail, null);
+        return CheckVerdict.Failed(detail);
     }
 
     private static CheckVerdict DescribeConnected(string destination, TrafficOrigin origin, bool canBeSidecar)
@@ -142,31 +126,21 @@ internal static class ConnectionRules
         {
             TrafficOutcome.NotResolved => DescribeUnresolvedHost(target, traffic),
             TrafficOutcome.Refused when target.IsLoopback => CheckVerdict.Failed(
-                $"{connection} is refused, because nothing in the Pod listens there.",
-                null
+                $"{connection} is refused, because nothing in the Pod listens there."
             ),
             TrafficOutcome.Refused => DescribeRefusal(connection, traffic.Origin),
-            TrafficOutcome.TimedOut when isDead => DescribeBlocked(
-                $"{connection} times out, because no Pod has this address.",
-                traffic.Origin
-            ),
-            TrafficOutcome.TimedOut => DescribeBlocked(
-                $"{connection} times out, and the cause is not known.",
-                traffic.Origin
-            ) with
-            {
-                LacksCause = true,
-            },
+            TrafficOutcome.TimedOut when isDead => Blocked("times out, because no Pod has this address."),
+            TrafficOutcome.TimedOut => Blocked("times out, and the cause is not known.") with { LacksCause = true },
             TrafficOutcome.Unreachable when isDead => CheckVerdict.Failed(
-                $"{connection} finds no route, because no Pod has this address.",
-                null
+                $"{connection} finds no route, because no Pod has this address."
             ),
-            TrafficOutcome.Unreachable => DescribeBlocked(
-                $"{connection} finds no route. A NetworkPolicy or a firewall can reject it in this way.",
-                traffic.Origin
+            TrafficOutcome.Unreachable => Blocked(
+                "finds no route. A NetworkPolicy or a firewall can reject it in this way."
             ),
             _ => CheckVerdict.Unknown($"{connection} fails for an unknown reason.") with { LacksCause = true },
         };
+
+        CheckVerdict Blocked(string outcome) => DescribeBlocked($"{connection} {outcome}", traffic.Origin);
     }
 
     private static CheckVerdict DescribeUnresolvedHost(TrafficTarget target, ObservedTraffic traffic)
@@ -181,6 +155,6 @@ internal static class ConnectionRules
             traffic.Results.ContainsKey(TrafficTarget.ClusterName) && !traffic.Resolves(TrafficTarget.ClusterName);
         return lacksDns
             ? DnsAnswerRules.DescribeMissingClusterDns(problem, traffic.Origin)
-            : CheckVerdict.Failed(problem, null);
+            : CheckVerdict.Failed(problem);
     }
 }

@@ -57,17 +57,13 @@ internal static class DnsAnswerRules
             );
         }
 
-        string advice = MatchesCatalog(plan.AbsoluteName)
-            ? $"'{plan.AbsoluteName}' with a final dot is right, so the search path or a host alias captures the "
-                + $"name. Use the final dot, or remove what captures it, such as a Service named '{plan.Domain}'."
-            : "The cause is not known.";
-        return CheckVerdict.Failed(
-            $"Wrong answer: {answer}, but the catalog has {Phrases.List(expectation.Addresses)}. {advice}",
-            null
-        ) with
-        {
-            LacksCause = !MatchesCatalog(plan.AbsoluteName),
-        };
+        var fault = CheckVerdict.Failed(
+            $"Wrong answer: {answer}, but the catalog has {Phrases.List(expectation.Addresses)}."
+        );
+        string advice =
+            $"'{plan.AbsoluteName}' with a final dot is right, so the search path or a host alias captures the "
+            + $"name. Use the final dot, or remove what captures it, such as a Service named '{plan.Domain}'.";
+        return MatchesCatalog(plan.AbsoluteName) ? fault.Append(advice) : fault.AddUnknownCause();
 
         // One match is enough, because an instance can also have an address of the other IP family.
         bool MatchesCatalog(TrafficTarget name) =>
@@ -99,20 +95,16 @@ internal static class DnsAnswerRules
         if (traffic.Resolves(plan.AbsoluteName))
         {
             return CheckVerdict.Failed(
-                $"{problem} The search path ends the lookup too early. Use '{plan.AbsoluteName}' with a final dot.",
-                null
+                $"{problem} The search path ends the lookup too early. Use '{plan.AbsoluteName}' with a final dot."
             );
         }
 
         if (traffic.Resolves(plan.ServersName))
         {
-            string reason = expectation.IsHidden
-                ? "ACLs hide the service from queries without a token. Check that Consul's token for DNS can read it."
-                : "The cause is not known.";
-            return CheckVerdict.Failed($"{problem} Queries do reach Consul. {reason}", null) with
-            {
-                LacksCause = !expectation.IsHidden,
-            };
+            const string Hidden =
+                "ACLs hide the service from queries without a token. Check that Consul's token for DNS can read it.";
+            var fault = CheckVerdict.Failed($"{problem} Queries do reach Consul.");
+            return expectation.IsHidden ? fault.Append(Hidden) : fault.AddUnknownCause();
         }
 
         if (!traffic.Resolves(TrafficTarget.ClusterName))
@@ -129,7 +121,7 @@ internal static class DnsAnswerRules
             ? $"ACLs hide it from queries without a token, and the forwarding of '.{plan.Domain}' can be missing too"
             : $"The DNS of the cluster responds, but does not forward '.{plan.Domain}' to Consul";
         return expectation.IsRequired
-            ? CheckVerdict.Failed($"{problem} {cause}. To set up DNS, see {Runbook}.", null)
-            : CheckVerdict.Warning($"{problem} {cause}. If callers use DNS, see {Runbook}.", null);
+            ? CheckVerdict.Failed($"{problem} {cause}. To set up DNS, see {Runbook}.")
+            : CheckVerdict.Warning($"{problem} {cause}. If callers use DNS, see {Runbook}.");
     }
 }

@@ -71,7 +71,7 @@ internal static class ServiceTrafficCheck
         }
 
         CheckVerdict verdict = ServiceView.Evaluate(results, view => Run(view, traffic.Plan));
-        return verdict.Result is not (CheckResult.Passed or CheckResult.Skipped);
+        return verdict.IsFinding;
     }
 
     private static CheckVerdict[] CheckService(ServiceView view, TrafficPlan plan, ObservedTraffic traffic)
