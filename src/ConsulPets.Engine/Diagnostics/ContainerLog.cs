@@ -1,4 +1,3 @@
-using System.Globalization;
 using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -14,8 +13,6 @@ internal sealed record LogQuery(string? Container, ConsulLogLevel? Level, TimeSp
 /// </summary>
 internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload set, LogQuery query)
 {
-    private static readonly (string, string?) PreviousRun = ("previous", "true");
-
     private readonly long startTimestamp = cluster.Clock.GetTimestamp();
     private LogPosition position;
     private (string, int)? currentRun;
@@ -28,22 +25,15 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         var entries = new List<ConsulPetLogEntry>();
 
         // The node cannot count the lines of one level. At least one line is needed to know where the log ends.
-        string? tail = query is { Tail: { } count, Level: null }
-            ? Math.Max(1, count).ToString(CultureInfo.InvariantCulture)
-            : null;
+        int? maxLines = query is { Tail: { } count, Level: null } ? Math.Max(1, count) : null;
+        LogRequest request = CreateRequest(source) with
+        {
+            MaxLines = maxLines,
+            Previous = query.Previous && source.IsRunning,
+        };
         try
         {
-            (string, string?) runOption = query.Previous && source.IsRunning ? PreviousRun : default;
-            await CopyAsync(
-                source,
-                [("tailLines", tail), runOption],
-                entry =>
-                {
-                    entries.Add(entry);
-                    return ValueTask.CompletedTask;
-                },
-                cancellationToken
-            );
+            await CopyAsync(source, request, Add, cancellationToken);
         }
         catch
         {
@@ -53,6 +43,12 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         }
 
         return entries.TakeLast(query.Tail ?? entries.Count);
+
+        ValueTask Add(ConsulPetLogEntry entry)
+        {
+            entries.Add(entry);
+            return ValueTask.CompletedTask;
+        }
     }
 
     /// <summary>Writes new lines until the container or the connection ends.</summary>
@@ -72,7 +68,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             try
             {
                 // The previous run can have ended between two requests.
-                await CopyAsync(source, [PreviousRun], write, cancellationToken);
+                await CopyAsync(source, CreateRequest(source) with { Previous = true }, write, cancellationToken);
             }
             catch (Exception exception) when (LogStreams.IsFailure(exception))
             {
@@ -81,7 +77,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         }
 
         currentRun = source.Run;
-        await CopyAsync(source, [("follow", "true")], write, cancellationToken);
+        await CopyAsync(source, CreateRequest(source) with { Follow = true }, write, cancellationToken);
         completeRun = source.IsRunning ? null : currentRun;
     }
 
@@ -96,12 +92,8 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         ConsulLogLevel serverLevel = LogParser.ParseLevel(await agent.ReadLogLevelAsync(cancellationToken));
         string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
         ConsulPetLogEntry entry = CreateEmptyEntry(source);
-        await foreach (
-            string line in LogStreams.ReadWithIdleTimeoutAsync(
-                token => agent.MonitorAsync(level, token),
-                cancellationToken
-            )
-        )
+        var lines = LogStreams.ReadWithIdleTimeoutAsync(token => agent.MonitorAsync(level, token), cancellationToken);
+        await foreach (string line in lines)
         {
             entry = LogParser.Parse(entry, line, null);
             if (entry.Level < serverLevel && line.Length > 0)
@@ -113,22 +105,15 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
 
     private async Task CopyAsync(
         LogSource source,
-        (string, string?)[] options,
+        LogRequest request,
         Func<ConsulPetLogEntry, ValueTask> write,
         CancellationToken cancellationToken
     )
     {
-        (string, string?) since = CreateSinceOption();
         LogPosition streamPosition = default;
         ConsulPetLogEntry entry = CreateEmptyEntry(source);
         await foreach (
-            (DateTimeOffset time, string text) in LogStreams.ReadAsync(
-                cluster.Api,
-                set.Namespace,
-                source,
-                [since, .. options],
-                cancellationToken
-            )
+            (DateTimeOffset time, string text) in LogStreams.ReadAsync(cluster.Api, request, cancellationToken)
         )
         {
             entry = LogParser.Parse(entry, text, time);
@@ -145,16 +130,18 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     }
 
     // Neither parameter depends on the clock of this machine.
-    private (string Name, string? Value) CreateSinceOption()
+    private LogRequest CreateRequest(LogSource source)
     {
+        var request = new LogRequest(set.Namespace, source.Pod.Name, source.Container);
         if (position.Count > 0)
         {
-            DateTime time = position.Time.UtcDateTime.AddSeconds(-1);
-            return ("sinceTime", time.ToString("s", CultureInfo.InvariantCulture) + "Z");
+            return request with { SinceTime = position.Time.AddSeconds(-1) };
         }
 
-        double? seconds = query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(startTimestamp).TotalSeconds;
-        return ("sinceSeconds", seconds?.ToString("0", CultureInfo.InvariantCulture));
+        return request with
+        {
+            Since = query.Since + cluster.Clock.GetElapsedTime(startTimestamp),
+        };
     }
 
     private ConsulPetLogEntry CreateEmptyEntry(LogSource source) =>

@@ -15,18 +15,14 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
 {
     private static readonly JsonSerializerOptions IndentedJson = new(JsonObjects.Readable) { WriteIndented = true };
 
-    private readonly ConcurrentDictionary<string, JsonNode?> objects = new();
-    private readonly ConcurrentDictionary<string, HashSet<string>> consulContainersByFile = new();
+    private readonly ConcurrentDictionary<string, (JsonNode? Json, HashSet<string> ConsulContainers)> objects = new();
     private readonly ConcurrentDictionary<string, string> texts = new();
     private readonly ConcurrentBag<string> missingParts = [];
 
     /// <param name="file">A name that ends with .yaml or .json.</param>
     /// <param name="consulContainers">The containers whose commands stay visible. Null for none.</param>
-    public void Add(string file, JsonElement content, HashSet<string>? consulContainers = null)
-    {
-        objects[file] = JsonNode.Parse(content.GetRawText());
-        consulContainersByFile[file] = consulContainers ?? [];
-    }
+    public void Add(string file, JsonElement content, HashSet<string>? consulContainers = null) =>
+        objects[file] = (JsonNode.Parse(content.GetRawText()), consulContainers ?? []);
 
     public void Add(string file, IEnumerable<string> lines) =>
         texts[file] = string.Concat(lines.Select(static line => line + "\n"));
@@ -41,10 +37,10 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
         CancellationToken cancellationToken
     )
     {
-        foreach ((string file, JsonNode? item) in objects)
+        foreach ((JsonNode? item, HashSet<string> consulContainers) in objects.Values)
         {
             filter.Learn(item);
-            CommandLines.Hide(item, consulContainersByFile[file]);
+            CommandLines.Hide(item, consulContainers);
         }
 
         string[] missingLines = [.. missingParts.Order(StringComparer.Ordinal).Select(filter.Clean)];
@@ -75,7 +71,7 @@ internal sealed class DiagnosticArchive(SecretFilter filter)
             using var writer = new StreamWriter(zip.CreateEntry(file).Open());
             string content = texts.TryGetValue(file, out string? text)
                 ? filter.Clean(text)
-                : Format(file, filter.Clean(objects[file]));
+                : Format(file, filter.Clean(objects[file].Json));
             writer.Write(content);
         }
 

@@ -88,24 +88,16 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
             pods.SelectMany(static pod => pod.References.ConfigMaps)
         );
         LogSource[] sources = [.. pods.SelectMany(static pod => LogSource.FromPod(pod.Json))];
-        IEnumerable<LogSource> startedContainers = sources.Where(static source => source.HasLog);
-        IEnumerable<LogSource> restartedContainers = sources.Where(static source =>
-            source.IsRunning && source.HasEndedRun
-        );
-        IEnumerable<LogSource> consulContainers = sources.Where(static source => source.IsConsul);
         await Task.WhenAll([
             TryAddAsync("events.txt", () => AddEventsAsync(summary.Installation, sources)),
-            AddMatchingObjectsAsync(KubernetesResource.Claims, claim =>
-                BelongsToSet(claim.Text("metadata", "name"), sources)
-            ),
+            AddMatchingObjectsAsync(KubernetesResource.Claims, claim => BelongsToSet(claim.Name(), sources)),
             AddMatchingObjectsAsync(KubernetesResource.Services, template.IsServedBy),
             TryAddAsync("kubernetes/poddisruptionbudgets", () => AddBudgetsAsync(template)),
             .. configMaps.Select(AddConfigMapAsync),
-            .. startedContainers.Select(source => AddLogAsync(source, isPrevious: false)),
-            .. restartedContainers.Select(source => AddLogAsync(source, isPrevious: true)),
-            .. consulContainers.Select(source =>
-                TryAddAsync($"servers/{source.Name}", () => AddServerStateAsync(source.Pod))
-            ),
+            .. sources.Where(static source => source.HasLog).Select(AddLogsAsync),
+            .. sources
+                .Where(static source => source.IsConsul)
+                .Select(source => TryAddAsync($"servers/{source.Name}", () => AddServerStateAsync(source.Pod))),
         ]);
         return summary;
     }
@@ -115,14 +107,11 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
         foreach (InstalledWorkload workload in summary.Installation.Workloads.Skip(1))
         {
             WorkloadId id = workload.Id;
-            string folder = $"components/{id.Namespace}/{id.Kind.ToLowerInvariant()}-{id.Name}";
+            string kind = id.Kind.ToLowerInvariant();
+            string folder = $"components/{id.Namespace}/{kind}-{id.Name}";
             if (workload.Json.ValueKind == JsonValueKind.Object)
             {
-                archive.Add(
-                    $"{folder}/{id.Kind.ToLowerInvariant()}.yaml",
-                    workload.Json,
-                    workload.ConsulContainerNames
-                );
+                archive.Add($"{folder}/{kind}.yaml", workload.Json, workload.ConsulContainerNames);
             }
 
             foreach (InstalledPod pod in workload.Pods.Intersect(summary.ExamplePods))
@@ -176,14 +165,7 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
 
     private async Task AddEventsAsync(Installation installation, LogSource[] sources)
     {
-        IReadOnlyList<JsonElement> events = await api.ListAsync(
-            KubernetesResource.Events,
-            set.Namespace,
-            null,
-            null,
-            cancellationToken
-        );
-        IEnumerable<string> lines = events
+        IEnumerable<string> lines = (await ListAsync(KubernetesResource.Events))
             .Where(item => BelongsToSet(item.Text("involvedObject", "name"), sources))
             .UnionBy(installation.Warnings, static item => item.Uid())
             .OrderBy(EventFacts.GetTime)
@@ -215,6 +197,11 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
             ]
         );
 
+    private Task AddLogsAsync(LogSource source) =>
+        source is { IsRunning: true, HasEndedRun: true }
+            ? Task.WhenAll(AddLogAsync(source, isPrevious: false), AddLogAsync(source, isPrevious: true))
+            : AddLogAsync(source, isPrevious: false);
+
     private async Task AddLogAsync(LogSource source, bool isPrevious)
     {
         string file = NameLog($"servers/{source.Pod.Name}", source.Container, isPrevious);
@@ -228,16 +215,10 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
             return;
         }
 
-        var lines = new List<string>();
-        await TryAddAsync(file, async () =>
-        {
-            (string, string?)[] options = isPrevious ? [("previous", "true")] : [];
-            await foreach (var line in LogStreams.ReadAsync(api, set.Namespace, source, options, cancellationToken))
-            {
-                lines.Add(FormatLine(line));
-            }
-        });
-        archive.Add(file, lines);
+        var request = new LogRequest(set.Namespace, source.Pod.Name, source.Container, isPrevious);
+        var lines = new List<(DateTimeOffset, string)>();
+        await TryAddAsync(file, () => LogStreams.CopyAsync(api, request, lines, cancellationToken));
+        archive.Add(file, lines.Select(FormatLine));
     }
 
     private async Task AddServerStateAsync(ObservedPod pod)
@@ -276,14 +257,11 @@ internal sealed class DiagnosticSaver(EvidenceStore store, ObservedWorkload set,
         });
     }
 
+    private Task<IReadOnlyList<JsonElement>> ListAsync(KubernetesResource resource) =>
+        store.ListObjectsAsync(resource, set.Namespace, null, null, cancellationToken);
+
     private Task AddMatchingObjectsAsync(KubernetesResource resource, Func<JsonElement, bool> belongsToSet) =>
-        AddObjectsAsync(resource, async () =>
-            [
-                .. (await store.ListObjectsAsync(resource, set.Namespace, null, null, cancellationToken)).Where(
-                    belongsToSet
-                ),
-            ]
-        );
+        AddObjectsAsync(resource, async () => [.. (await ListAsync(resource)).Where(belongsToSet)]);
 
     private Task AddObjectsAsync(KubernetesResource resource, Func<Task<JsonElement[]>> read) =>
         TryAddAsync($"kubernetes/{resource.Plural}", async () =>

@@ -3,10 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>A container of a server's Pod.</summary>
-internal sealed record LogSource(ObservedPod Pod, string Container)
+internal sealed record LogSource(ObservedPod Pod, string Container, ContainerStatus Status)
 {
-    public ContainerStatus Status { get; init; } = ContainerStatus.Missing;
-
     public bool IsConsul => Container == Pod.Container;
 
     public string Name => IsConsul ? Pod.Name : $"{Pod.Name}/{Container}";
@@ -27,38 +25,8 @@ internal sealed record LogSource(ObservedPod Pod, string Container)
     public static IEnumerable<LogSource> FromPod(JsonElement pod)
     {
         ObservedPod observedPod = WorkloadReader.ParsePod(pod);
-        return from container in pod.Items("spec", "initContainers").Concat(pod.Items("spec", "containers"))
+        return from container in pod.AllContainers()
             let name = container.Text("name")
-            select new LogSource(observedPod, name) { Status = ContainerStatus.Read(pod, name) };
-    }
-
-    /// <summary>
-    /// Returns the Pods of a set. The name of their owner decides, because a change of storage replaces the
-    /// StatefulSet.
-    /// </summary>
-    public static async Task<IEnumerable<JsonElement>> ListPodsAsync(
-        KubernetesApi api,
-        ObservedWorkload set,
-        CancellationToken cancellationToken
-    )
-    {
-        IReadOnlyList<JsonElement> pods = await api.ListAsync(
-            KubernetesResource.Pods,
-            set.Namespace,
-            set.Selector,
-            null,
-            cancellationToken
-        );
-        return pods.Where(pod => BelongsToSet(pod, set));
-    }
-
-    private static bool BelongsToSet(JsonElement pod, ObservedWorkload set)
-    {
-        if (pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}"))
-        {
-            return true;
-        }
-
-        return set.Kind == PetSetKind.StatefulSet && PodNaming.ParseOrdinal(pod.Name(), set.Name) is not null;
+            select new LogSource(observedPod, name, ContainerStatus.Read(pod, name));
     }
 }

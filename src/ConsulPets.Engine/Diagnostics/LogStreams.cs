@@ -15,20 +15,16 @@ internal static class LogStreams
     /// <summary>Returns the lines of a container with the times that its node recorded.</summary>
     public static async IAsyncEnumerable<(DateTimeOffset Time, string Text)> ReadAsync(
         KubernetesApi api,
-        string namespaceName,
-        LogSource source,
-        (string Name, string? Value)[] options,
+        LogRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         DateTimeOffset? lastTime = null;
-        options = [("container", source.Container), ("timestamps", "true"), .. options];
-        await foreach (
-            string line in ReadWithIdleTimeoutAsync(
-                token => api.ReadLogAsync(namespaceName, source.Pod.Name, options, token),
-                cancellationToken
-            )
-        )
+        IAsyncEnumerable<string> lines = ReadWithIdleTimeoutAsync(
+            token => api.ReadLogAsync(request.Namespace, request.Pod, request.ToOptions(), token),
+            cancellationToken
+        );
+        await foreach (string line in lines)
         {
             // Text after a carriage return has no time. Neither has the kubelet's message about a missing log, which
             // arrives with status 200.
@@ -50,6 +46,20 @@ internal static class LogStreams
         }
     }
 
+    /// <summary>Adds the lines of a container to a list, which keeps them after a failure.</summary>
+    public static async Task CopyAsync(
+        KubernetesApi api,
+        LogRequest request,
+        List<(DateTimeOffset Time, string Text)> target,
+        CancellationToken cancellationToken
+    )
+    {
+        await foreach (var line in ReadAsync(api, request, cancellationToken))
+        {
+            target.Add(line);
+        }
+    }
+
     /// <summary>Returns the lines that matter among the last lines of a server.</summary>
     public static async Task<LogTail> ReadRecentAsync(
         KubernetesApi api,
@@ -61,20 +71,13 @@ internal static class LogStreams
         CancellationToken cancellationToken
     )
     {
-        (string, string?)[] options =
-        [
-            ("sinceSeconds", FormattableString.Invariant($"{window.TotalSeconds}")),
-            ("tailLines", FormattableString.Invariant($"{maxLines}")),
-        ];
+        var request = new LogRequest(namespaceName, pod.Name, pod.Container, Since: window, MaxLines: maxLines);
         var lines = new List<(DateTimeOffset, string)>();
-        var source = new LogSource(pod, pod.Container);
-        await foreach (
-            (DateTimeOffset time, string text) in ReadAsync(api, namespaceName, source, options, cancellationToken)
-        )
+        await foreach (var line in ReadAsync(api, request, cancellationToken))
         {
-            if (isRelevant(text))
+            if (isRelevant(line.Text))
             {
-                lines.Add((time, text));
+                lines.Add(line);
             }
         }
 

@@ -142,11 +142,6 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             cancellationToken,
             TimePerServer * (workload.Replicas + ConsulClient.MaxReadsWithoutLeader + 1)
         );
-        return result.TryGet(out PetSetObservation? set, out _)
-            ? set with
-            {
-                Cause = await FindCauseAsync(set, cancellationToken),
-            }
-            : null;
+        return result.IfRead() is { } set ? set with { Cause = await FindCauseAsync(set, cancellationToken) } : null;
     }
 }

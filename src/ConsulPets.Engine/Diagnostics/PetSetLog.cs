@@ -41,14 +41,12 @@ internal sealed class PetSetLog(
             );
         }
 
-        foreach (LogSource source in sources)
+        HashSet<string> podsWithLog =
+        [
+            .. sources.Where(static item => item.HasLog).Select(static item => item.Pod.Name),
+        ];
+        foreach (LogSource source in sources.Where(source => !podsWithLog.Contains(source.Pod.Name)))
         {
-            bool podHasLog = sources.Any(other => other.Pod.Name == source.Pod.Name && other.HasLog);
-            if (podHasLog)
-            {
-                continue;
-            }
-
             cluster.OnWarning?.Invoke(
                 $"'{source.Name}' has no log, because it has not started ({source.Pod.Phase}). "
                     + $"To find the cause, run: {testCommand}"
@@ -56,7 +54,7 @@ internal sealed class PetSetLog(
         }
 
         LogSource[] readableSources = [.. sources.Where(source => query.Previous ? source.HasEndedRun : source.HasLog)];
-        if (readableSources.Length == 0 && sources.Any(static source => source.HasLog))
+        if (readableSources.Length == 0 && podsWithLog.Count > 0)
         {
             cluster.OnWarning?.Invoke(
                 "There is no previous log, because no selected container has restarted in its Pod. "
@@ -128,11 +126,16 @@ internal sealed class PetSetLog(
     private ContainerLog GetLog(LogSource source) =>
         logs.GetOrAdd(source.Name, _ => new ContainerLog(cluster, set, query));
 
-    private async Task<LogSource[]> ListSourcesAsync(CancellationToken cancellationToken)
+    private async Task<LogSource[]> ListSourcesAsync(CancellationToken token)
     {
-        IEnumerable<JsonElement> pods = await LogSource.ListPodsAsync(cluster.Api, set, cancellationToken);
-        return [.. pods.SelectMany(LogSource.FromPod).Where(source => includesServer(source.Pod.Name))];
+        var pods = await cluster.Api.ListAsync(KubernetesResource.Pods, set.Namespace, set.Selector, null, token);
+        return [.. pods.Where(pod => BelongsToSet(pod) && includesServer(pod.Name())).SelectMany(LogSource.FromPod)];
     }
+
+    // The name of the owner decides, because a change of storage replaces the StatefulSet.
+    private bool BelongsToSet(JsonElement pod) =>
+        pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}")
+        || (set.Kind == PetSetKind.StatefulSet && PodNaming.ParseOrdinal(pod.Name(), set.Name) is not null);
 
     private async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)
     {

@@ -80,14 +80,11 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         round++;
         if (shouldReadBackups)
         {
-            EvidenceStore store = SetReaders.AddTo(
-                new(cluster, EvidenceStore.ShortTimeout, cancellationToken),
-                observation
-            );
-            backups = await cluster.ReadOptionalAsync(
-                timeoutToken =>
-                    new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, timeoutToken),
-                cancellationToken
+            var store = new EvidenceStore(cluster, EvidenceStore.ShortTimeout, cancellationToken);
+            SetReaders.AddTo(store, observation);
+            var reader = new BackupReader(cluster.Api);
+            backups = await store.ReadOptionalAsync(token =>
+                reader.ReadAsync(workload.Namespace, workload.Name, token)
             );
             IReadOnlyList<ObservedCertificate>? caCertificates = await store.FindAsync(SetEvidence.CACertificates);
             IReadOnlyList<ObservedCertificate>? serverCertificates = await store.FindAsync(SetEvidence.Certificates);
@@ -118,13 +115,7 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> events = await cluster.Api.ListAsync(
-            KubernetesResource.Events,
-            set.Namespace,
-            null,
-            $"involvedObject.uid={set.Uid}",
-            cancellationToken
-        );
+        var events = await new PodExplainer(cluster).ListEventsAsync(set.Namespace, set.Uid, cancellationToken);
         HashSet<string> previousEvents = seenEvents;
         seenEvents = [.. events.Select(GetEventKey)];
         return
@@ -135,16 +126,13 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 .OrderBy(static item => item.Time),
         ];
 
-        static ConsulPetSetEvent ParseEvent(JsonElement item)
-        {
-            DateTimeOffset? time = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created();
-            return new ConsulPetSetEvent
+        static ConsulPetSetEvent ParseEvent(JsonElement item) =>
+            new()
             {
-                Time = time.GetValueOrDefault().LocalDateTime,
+                Time = PodExplainer.GetLastTime(item).GetValueOrDefault().LocalDateTime,
                 Message = item.Text("message"),
                 IsWarning = item.Text("type") == "Warning",
             };
-        }
 
         static string GetEventKey(JsonElement item) => $"{item.Name()} {item.Text("lastTimestamp")}";
     }

@@ -46,11 +46,7 @@ internal sealed class RestoredCA(ClusterConnection cluster, PetSetObservation se
     // The check 'MeshCA' finds the cause in the leader's log.
     private async Task<CheckVerdict> FindCauseAsync(SigningTrial trial, CancellationToken cancellationToken)
     {
-        var checker = new PetSetChecker(cluster);
-        (PetSetObservation observation, CollectedEvidence evidence) = await checker.ObserveAsync(
-            set.Workload,
-            cancellationToken
-        );
+        var (observation, evidence) = await new PetSetChecker(cluster).ObserveAsync(set.Workload, cancellationToken);
         return new CheckSubject(observation, evidence.With(SetEvidence.Signing, trial)).Run(MeshCACheck.Run);
     }
 }

@@ -17,7 +17,12 @@ namespace ConsulPets.Engine.Diagnostics;
 /// The copy is a snapshot. A copy of a running server's volume can be inconsistent, and contains the addresses of the
 /// other servers.
 /// </remarks>
-internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation set, string image)
+internal sealed class UpgradeTester(
+    ClusterConnection cluster,
+    PetSetObservation set,
+    string image,
+    CancellationToken stopToken
+)
 {
     // A new leader migrates the data in the background. It is done when it writes nothing for this time.
     private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(2);
@@ -25,62 +30,56 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    public async Task<UpgradeDryRun> TestAsync(CancellationToken cancellationToken)
+    public async Task<UpgradeDryRun> TestAsync()
     {
-        UpgradeDryRun result = await CheckImageAsync(cancellationToken);
+        UpgradeDryRun result = await CheckImageAsync();
+        if (result.ImageFailure is not null)
+        {
+            return result;
+        }
 
         using TemporaryPath folder = TemporaryPath.CreateFolder();
         string originalSnapshot = Path.Combine(folder.FullName, "before.snap");
         string migratedSnapshot = Path.Combine(folder.FullName, "after.snap");
         try
         {
-            if (result.ImageFailure is not null)
-            {
-                return result;
-            }
-
-            await new TemporaryServer(cluster, workload) { Image = image }.CheckAsync(cancellationToken);
+            await new TemporaryServer(cluster, workload) { Image = image }.CheckAsync(stopToken);
             await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(
                 originalSnapshot,
                 overwrites: false,
-                cancellationToken
+                stopToken
             );
-            SnapshotContent data = await SnapshotFile.ReadAsync(originalSnapshot, cancellationToken);
+            SnapshotContent data = await SnapshotFile.ReadAsync(originalSnapshot, stopToken);
             TemporaryServer server = CreateServer(image, data);
             var upgradeTester = new SnapshotTester(cluster, workload)
             {
                 Server = server,
                 OnRestored = async (agent, time) =>
                 {
-                    await WaitForMigrationAsync(agent, cancellationToken);
+                    await WaitForMigrationAsync(agent);
                     await SnapshotFile.SaveAsync(
                         migratedSnapshot,
                         overwrites: false,
-                        file => agent.SaveSnapshotAsync(stale: false, file, null, cancellationToken),
-                        cancellationToken
+                        file => agent.SaveSnapshotAsync(stale: false, file, null, stopToken),
+                        stopToken
                     );
                     result = result with
                     {
                         LoadTime = time,
-                        Log = await cluster.TryAsync(server.Name, () => ReadLogAsync(server.Name, cancellationToken)),
+                        Log = await cluster.TryAsync(server.Name, () => ReadLogAsync(server.Name)),
                     };
                 },
             };
-            SnapshotTest upgradeTest = await upgradeTester.TestAsync(originalSnapshot, data, cancellationToken);
+            SnapshotTest upgradeTest = await upgradeTester.TestAsync(originalSnapshot, data, stopToken);
             result = result with { Data = data, UpgradeResult = upgradeTest };
-            var rollbackTester = new SnapshotTester(cluster, workload)
-            {
-                Server = CreateServer(result.Change.FromImage, data),
-            };
             if (upgradeTest.Problem is not null)
             {
                 return result;
             }
 
-            return result with
-            {
-                RollbackResult = await rollbackTester.TestAsync(migratedSnapshot, data, cancellationToken),
-            };
+            TemporaryServer oldServer = CreateServer(result.Change.FromImage, data);
+            var rollbackTester = new SnapshotTester(cluster, workload) { Server = oldServer };
+            return result with { RollbackResult = await rollbackTester.TestAsync(migratedSnapshot, data, stopToken) };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -88,7 +87,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         }
     }
 
-    private async Task<UpgradeDryRun> CheckImageAsync(CancellationToken cancellationToken)
+    private async Task<UpgradeDryRun> CheckImageAsync()
     {
         VersionChange? change = VersionChange.Find(set, image);
         if (change is null)
@@ -98,7 +97,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             throw refusal.ToException(workload.FullName);
         }
 
-        JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
+        JsonElement workloadJson = await cluster.GetAsync(workload, stopToken);
         JsonObject template = PodTemplateEditor.Apply(
             TemplatePreparer.CopyTemplate(workloadJson),
             new TemplateChange { Image = image }
@@ -108,7 +107,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         {
             var checker = new ImageChecker(cluster with { OnWarning = warnings.Add });
             string? reportedVersion = (
-                await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken)
+                await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), stopToken)
             )?.Version;
             return new(VersionChange.Find(set, image, reportedVersion)!) { SkippedChecks = warnings };
         }
@@ -134,33 +133,27 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             ],
         };
 
-    private async Task WaitForMigrationAsync(ConsulClient agent, CancellationToken cancellationToken)
+    private async Task WaitForMigrationAsync(ConsulClient agent)
     {
         long? previousIndex = -1;
         for (int pause = 0; pause < MaxPauses; pause++)
         {
-            long? index = (await agent.ReadServerAsync(cancellationToken)).AppliedIndex;
+            long? index = (await agent.ReadServerAsync(stopToken)).AppliedIndex;
             if (index == previousIndex)
             {
                 return;
             }
 
             previousIndex = index;
-            await Task.Delay(QuietPeriod, cluster.Clock, cancellationToken);
+            await Task.Delay(QuietPeriod, cluster.Clock, stopToken);
         }
     }
 
-    private async Task<List<string>> ReadLogAsync(string pod, CancellationToken cancellationToken)
+    private async Task<List<string>> ReadLogAsync(string pod)
     {
         var lines = new List<string>();
-        await foreach (
-            string line in cluster.Api.ReadLogAsync(
-                workload.Namespace,
-                pod,
-                [("container", TemporaryServerPod.Container)],
-                cancellationToken
-            )
-        )
+        (string, string?)[] options = [("container", TemporaryServerPod.Container)];
+        await foreach (string line in cluster.Api.ReadLogAsync(workload.Namespace, pod, options, stopToken))
         {
             cluster.OnVerbose?.Invoke(line);
             lines.Add(line);

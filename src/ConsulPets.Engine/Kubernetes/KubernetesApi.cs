@@ -72,7 +72,9 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         string? namespaceName,
         string? labelSelector,
         string? fieldSelector,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool onlyMetadata = false,
+        bool onlyFirstPage = false
     )
     {
         var items = new List<JsonElement>();
@@ -81,9 +83,10 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             namespaceName,
             labelSelector,
             fieldSelector,
-            onlyMetadata: false,
+            onlyMetadata,
             item => items.Add(item.Clone()),
-            cancellationToken
+            cancellationToken,
+            onlyFirstPage
         );
         return items;
     }

@@ -54,6 +54,14 @@ internal static class KubernetesJson
     /// <summary>Returns the specification in the Pod template of a workload.</summary>
     public static JsonElement PodSpec(this JsonElement workload) => workload.Template().Find("spec") ?? default;
 
+    /// <summary>Returns the containers of a Pod or a template, with the init containers first.</summary>
+    public static IEnumerable<JsonElement> AllContainers(this JsonElement pod) =>
+        pod.Items("spec", "initContainers").Concat(pod.Items("spec", "containers"));
+
+    /// <summary>Returns the container with a name. It is undefined if there is none.</summary>
+    public static JsonElement Container(this JsonElement pod, string? name) =>
+        pod.AllContainers().FirstOrDefault(container => container.Text("name") == name);
+
     /// <summary>Returns the command and the arguments of a container as one text.</summary>
     public static string CommandLine(this JsonElement container) =>
         string.Join(' ', container.Texts("command").Concat(container.Texts("args")));

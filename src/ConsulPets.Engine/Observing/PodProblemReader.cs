@@ -42,7 +42,7 @@ internal static class PodProblemReader
     public static IEnumerable<ObservedContainer> ParseContainers(JsonElement pod)
     {
         DateTimeOffset podStarted = FindStartTime(pod);
-        return from container in pod.Items("spec", "initContainers").Concat(pod.Items("spec", "containers"))
+        return from container in pod.AllContainers()
             let status = ContainerStatus.Read(pod, container.Text("name"))
             select ParseContainer(container, status) with
             {

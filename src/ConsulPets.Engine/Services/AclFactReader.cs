@@ -17,8 +17,9 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
 
     public async Task<IEnumerable<Fact>> ReadAsync(ServicePod pod)
     {
+        string subject = $"ACL rules of {pod.Id.Name}";
         var lines = new List<string>();
-        await page.TryPartAsync($"ACL rules of {pod.Id.Name}", async token =>
+        await page.TryPartAsync(subject, async token =>
         {
             lines.AddRange(await DescribeLoginAsync(pod, token));
             foreach (string accessor in FindDeniedAccessors(pod).Take(MaxTokens))
@@ -27,7 +28,6 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
                 lines.AddRange(await grants.DescribeAsync(await reads.Agent.FindTokenAsync(accessor, token), token));
             }
         });
-        string subject = $"ACL rules of {pod.Id.Name}";
         return lines.Select(line => new Fact(PageSection.Application, subject, line, FactPriority.High));
     }
 
@@ -40,15 +40,10 @@ internal sealed class AclFactReader(EvidenceStore page, ServiceReads reads, IRea
 
         var lines = new List<string>();
         string path = $"acl/binding-rules?authmethod={Uri.EscapeDataString(method)}";
-        JsonElement rules = await reads.Agent.LookUpAsync(path, "acl:read", cancellationToken);
-        foreach (JsonElement item in rules.Items())
+        JsonElement list = await reads.Agent.LookUpAsync(path, "acl:read", cancellationToken);
+        IEnumerable<BindingRule> rules = list.Items().Select(ServiceJson.ParseRule);
+        foreach (BindingRule rule in rules.Where(rule => rule.Matches(pod) is not false))
         {
-            var rule = new BindingRule(method, item.Text("Selector"), item.Text("BindType"), item.Text("BindName"));
-            if (rule.Matches(pod) is false)
-            {
-                continue;
-            }
-
             string name = rule.ResolveName(pod);
             string? condition = rule.Matches(pod) is null ? $" if {rule.Selector}" : null;
             lines.Add($"A login with {method} gets the {rule.Type} identity {name}{condition}");

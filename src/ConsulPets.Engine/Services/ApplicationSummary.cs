@@ -22,24 +22,15 @@ internal sealed class ApplicationSummary(EvidenceStore store, DiagnosticTarget t
         );
         if (json is null)
         {
-            if (isRead)
-            {
-                facts.Add(
-                    new(PageSection.Application, null, $"The Pod {id.FullName} does not exist.", FactPriority.High)
-                );
-            }
-
-            return facts;
+            string text = $"The Pod {id.FullName} does not exist.";
+            return isRead ? [new Fact(PageSection.Application, null, text, FactPriority.High)] : [];
         }
 
         var pod = InstalledPod.FromOther(json.Value, new ComponentDetector(target.Workload), store.Now);
         var servicesRead = store.ListPartAsync(KubernetesResource.Services, id.Namespace);
         var policiesRead = store.ListPartAsync(KubernetesResource.NetworkPolicies, id.Namespace);
-        var eventsRead = store.ListPartAsync(
-            KubernetesResource.Events,
-            id.Namespace,
-            fields: $"type=Warning,involvedObject.uid={pod.State.Uid}"
-        );
+        string warnings = $"type=Warning,involvedObject.uid={pod.State.Uid}";
+        var eventsRead = store.ListPartAsync(KubernetesResource.Events, id.Namespace, fields: warnings);
         ComponentLog[] logs = await new ComponentLogReader(store).ReadAsync([pod]);
         IReadOnlyList<JsonElement> services = await servicesRead;
         new SecretLearner(store, summary.Filter).Learn(pod);
@@ -93,7 +84,7 @@ internal sealed class ApplicationSummary(EvidenceStore store, DiagnosticTarget t
 
     private async Task RunChecksAsync(NamedPod pod, CancellationToken token)
     {
-        var checks = await new ServiceChecker(store.Cluster).RunAsync(target.Workload, null, pod, null, token);
+        var checks = await new ServiceChecker(store.Cluster, target.Workload, token).RunAsync(null, pod, null);
         facts.AddRange(FindingFacts.Describe($"Test-ConsulService -Pod {pod.FullName}", checks));
     }
 

@@ -47,7 +47,7 @@ internal sealed class CatalogFactReader(EvidenceStore page, ServiceReads reads, 
         await page.TryPartAsync("Ingress gateways", async token =>
         {
             JsonElement list = await LookUpAsync($"health/ingress/{Uri.EscapeDataString(name)}", token);
-            gateways.AddRange(list.Items().Select(static entry => ServiceJson.ParseInstance(entry, null)));
+            gateways.AddRange(ServiceJson.ParseInstances(list, null));
         });
         await ReadGatewayPodsAsync();
         return facts;

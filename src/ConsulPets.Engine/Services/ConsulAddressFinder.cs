@@ -28,11 +28,8 @@ internal static partial class ConsulAddressFinder
             return optionAddress;
         }
 
-        foreach (
-            string name in variables
-                .Keys.Where(static name => AddressVariable().IsMatch(name))
-                .Prepend(StandardVariable)
-        )
+        IEnumerable<string> otherNames = variables.Keys.Where(static name => AddressVariable().IsMatch(name));
+        foreach (string name in otherNames.Prepend(StandardVariable))
         {
             string value = variables.GetValueOrDefault(name, string.Empty);
             bool isPortGuessed = false;

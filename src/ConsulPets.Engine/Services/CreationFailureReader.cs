@@ -38,11 +38,7 @@ internal sealed class CreationFailureReader(ServiceReads reads)
 
     private async Task<Result<CreationFailure[]>> ReadAsync(string? namespaceName, string name)
     {
-        var list = await reads.Store.ListAsync(
-            KubernetesResource.Deployments,
-            namespaceName,
-            fields: $"metadata.name={name}"
-        );
+        var list = await reads.Store.ListNamedAsync(KubernetesResource.Deployments, namespaceName, name);
         return list.Select(static items =>
             items.Select(ComponentReader.FindCreationFailure).OfType<CreationFailure>().ToArray()
         );

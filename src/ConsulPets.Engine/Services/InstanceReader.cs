@@ -4,7 +4,7 @@ using ConsulPets.Services;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Reads the instances of services from a follower's own copy, with the checks of their sidecars.</summary>
-internal sealed class InstanceReader(DataSource source)
+internal sealed class InstanceReader(DataSource source, CancellationToken cancellationToken)
 {
     private readonly Dictionary<string, bool> isVisibleByName = [];
     private readonly SortedSet<string> halfReadNames = new(StringComparer.OrdinalIgnoreCase);
@@ -27,9 +27,9 @@ internal sealed class InstanceReader(DataSource source)
     }
 
     /// <summary>Returns a warning if ACLs can have hidden a part of any response. Otherwise, returns null.</summary>
-    public async Task<string?> FindHiddenAsync(CancellationToken cancellationToken)
+    public async Task<string?> FindHiddenAsync()
     {
-        string? warning = await FindHiddenAsync(isAnyFiltered, cancellationToken);
+        string? warning = await FindHiddenAsync(isAnyFiltered);
         return halfReadNames.Count == 0
             ? warning
             : $"{warning} The status of these services covers only the instance or only the sidecar: "
@@ -37,10 +37,10 @@ internal sealed class InstanceReader(DataSource source)
     }
 
     /// <summary>Returns the instances of one service. A sidecar that is named here counts as a service.</summary>
-    public async Task<IEnumerable<CatalogInstance>> ReadServiceAsync(string name, CancellationToken cancellationToken)
+    public async Task<IEnumerable<CatalogInstance>> ReadServiceAsync(string name)
     {
-        (CatalogInstance[] instances, bool hidesInstances) = await ReadAsync(name, ofMesh: false, cancellationToken);
-        (CatalogInstance[] meshInstances, bool hidesProxies) = await ReadAsync(name, ofMesh: true, cancellationToken);
+        (CatalogInstance[] instances, bool hidesInstances) = await ReadAsync(name, ofMesh: false);
+        (CatalogInstance[] meshInstances, bool hidesProxies) = await ReadAsync(name, ofMesh: true);
 
         // Consul returns the proxies of a service only to a token that can read that service.
         if (meshInstances.Length > 0)
@@ -53,20 +53,19 @@ internal sealed class InstanceReader(DataSource source)
             .. instances.Select(static instance => instance with { ProxiedService = null }),
             .. meshInstances.Where(static instance => instance.ProxiedService is not null),
         ];
-        return await MergeAsync(items, static _ => true, hidesInstances || hidesProxies, cancellationToken);
+        return await MergeAsync(items, static _ => true, hidesInstances || hidesProxies);
     }
 
     /// <summary>Passes the instances of the selected services, in batches of whole nodes.</summary>
     public async Task ForEachBatchAsync(
         Func<string, bool> isSelected,
-        Func<IEnumerable<CatalogInstance>, Task> onInstances,
-        CancellationToken cancellationToken
+        Func<IEnumerable<CatalogInstance>, Task> onInstances
     )
     {
         DataSizes? sizes = await source.EstimateSizesAsync(cancellationToken);
         var nodes = new List<string>();
         var nodesSize = new ReadSize(sizes?.Nodes ?? 0);
-        await StreamAsync(DataKinds.Nodes, nodesSize, node => nodes.Add(node.Text("Node")), cancellationToken);
+        await StreamAsync(DataKinds.Nodes, nodesSize, node => nodes.Add(node.Text("Node")));
 
         var batches = NodeBatches.Create([.. nodes], sizes);
         while (batches.ReadCount < nodes.Count)
@@ -74,8 +73,8 @@ internal sealed class InstanceReader(DataSource source)
             IReadOnlyList<string> batchNodes = batches.GetNextBatch();
             DataList list = DataKinds.ServicesAndChecks.Where(NodeBatches.CreateFilter(batchNodes));
             var instances = new List<CatalogInstance>();
-            await StreamAsync(list, batches.EstimateSize(batchNodes.Count), AddNode, cancellationToken);
-            await onInstances(await MergeAsync(instances, isSelected, isAnyFiltered, cancellationToken));
+            await StreamAsync(list, batches.EstimateSize(batchNodes.Count), AddNode);
+            await onInstances(await MergeAsync(instances, isSelected, isAnyFiltered));
             batches = batches.Advance(batchNodes.Count, source.ReceivedBytes);
 
             // A node that was imported from a peer can have the name of a local one.
@@ -90,11 +89,7 @@ internal sealed class InstanceReader(DataSource source)
         }
     }
 
-    private async Task<(CatalogInstance[] Items, bool IsFiltered)> ReadAsync(
-        string name,
-        bool ofMesh,
-        CancellationToken cancellationToken
-    )
+    private async Task<(CatalogInstance[] Items, bool IsFiltered)> ReadAsync(string name, bool ofMesh)
     {
         // One service can have nearly all instances.
         (JsonElement list, bool isFiltered) = await source.ReadAsync(
@@ -104,18 +99,16 @@ internal sealed class InstanceReader(DataSource source)
         );
         isAnyFiltered |= isFiltered;
         consulNamespace ??= list.Items().FirstOrDefault().TextOrNull("Service", "Namespace");
-        string? datacenter = source.Consul.Datacenter;
-        return ([.. list.Items().Select(entry => ServiceJson.ParseInstance(entry, datacenter))], isFiltered);
+        return (ServiceJson.ParseInstances(list, source.Consul.Datacenter), isFiltered);
     }
 
     private async Task<IEnumerable<CatalogInstance>> MergeAsync(
         IEnumerable<CatalogInstance> instances,
         Func<string, bool> isSelected,
-        bool isFiltered,
-        CancellationToken cancellationToken
+        bool isFiltered
     )
     {
-        bool isComplete = await FindHiddenAsync(isFiltered, cancellationToken) is null;
+        bool isComplete = await FindHiddenAsync(isFiltered) is null;
         List<CatalogInstance> results = [];
         foreach ((CatalogInstance instance, string? missingService) in ServiceProjection.MergeSidecars(instances))
         {
@@ -129,7 +122,7 @@ internal sealed class InstanceReader(DataSource source)
             {
                 results.Add(instance);
             }
-            else if (isComplete || await IsVisibleAsync(missingService, cancellationToken))
+            else if (isComplete || await IsVisibleAsync(missingService))
             {
                 results.Add(ServiceProjection.MarkAsLone(instance));
             }
@@ -144,7 +137,7 @@ internal sealed class InstanceReader(DataSource source)
     }
 
     // Both halves of a pair are on one node, so only the name of a service can hide one of them.
-    private async Task<bool> IsVisibleAsync(string name, CancellationToken cancellationToken)
+    private async Task<bool> IsVisibleAsync(string name)
     {
         if (!isVisibleByName.TryGetValue(name, out bool isVisible))
         {
@@ -161,13 +154,13 @@ internal sealed class InstanceReader(DataSource source)
         // The question about the permission is a POST, which the reader role cannot send.
         async Task<bool> HidesNothingAsync()
         {
-            (CatalogInstance[] instances, bool isFiltered) = await ReadAsync(name, ofMesh: false, cancellationToken);
-            return instances.Length > 0 || await FindHiddenAsync(isFiltered, cancellationToken) is null;
+            (CatalogInstance[] instances, bool isFiltered) = await ReadAsync(name, ofMesh: false);
+            return instances.Length > 0 || await FindHiddenAsync(isFiltered) is null;
         }
     }
 
     // For a response that is not marked as filtered, the answer depends only on the token, which is read once.
-    private Task<string?> FindHiddenAsync(bool isFiltered, CancellationToken cancellationToken)
+    private Task<string?> FindHiddenAsync(bool isFiltered)
     {
         return isFiltered ? FindAsync() : unreportedFiltering ??= FindAsync();
 
@@ -175,12 +168,7 @@ internal sealed class InstanceReader(DataSource source)
             ListCaveats.FindHiddenAsync(source, "services or nodes", isFiltered, cancellationToken);
     }
 
-    private async Task StreamAsync(
-        DataList list,
-        ReadSize size,
-        Action<JsonElement> onItem,
-        CancellationToken cancellationToken
-    )
+    private async Task StreamAsync(DataList list, ReadSize size, Action<JsonElement> onItem)
     {
         ListOutcome outcome = await source.ReadAsync(
             size,

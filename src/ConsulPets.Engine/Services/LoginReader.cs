@@ -67,20 +67,9 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
     {
         IReadOnlyList<JsonElement> methods = await reads.Agent.ReadKubernetesAuthMethodsAsync(cancellationToken);
         JsonElement rules = await reads.Agent.LookUpAsync("acl/binding-rules", "acl:read", cancellationToken);
-        IReadOnlyList<string> brokenNames = await AuthMethods.FindBrokenAsync(
-            reads.Cluster,
-            mesh,
-            methods,
-            cancellationToken
-        );
-        return new LoginMethods(
-            [.. methods.Select(static method => method.Text("Name"))],
-            brokenNames,
-            [.. rules.Items().Select(ParseRule)]
-        );
-
-        static BindingRule ParseRule(JsonElement rule) =>
-            new(rule.Text("AuthMethod"), rule.Text("Selector"), rule.Text("BindType"), rule.Text("BindName"));
+        var brokenNames = await AuthMethods.FindBrokenAsync(reads.Cluster, mesh, methods, cancellationToken);
+        string[] names = [.. methods.Select(static method => method.Text("Name"))];
+        return new LoginMethods(names, brokenNames, [.. rules.Items().Select(ServiceJson.ParseRule)]);
     }
 
     private async Task<LoginToken[]> ReadServiceTokensAsync(ConsulClient agent, CancellationToken cancellationToken)
@@ -98,12 +87,8 @@ internal sealed class LoginReader(ServiceReads reads, ServiceState service)
     // Only this list has the tokens with a role or another identity.
     private async Task<LoginToken[]> ReadPodTokensAsync(CancellationToken cancellationToken)
     {
-        var catalog = new CatalogEntries(
-            reads.Cluster,
-            reads.Set,
-            new LargeReader(reads.Cluster, reads.Set),
-            stale: true
-        );
+        var reader = new LargeReader(reads.Cluster, reads.Set);
+        var catalog = new CatalogEntries(reads.Cluster, reads.Set, reader, stale: true);
         HashSet<string> names = [.. mesh.Pods.SelectMany(static pod => pod.LoginNames)];
         var tokens = new List<LoginToken>();
         foreach (string method in AuthMethods.GetUsedNames(mesh))

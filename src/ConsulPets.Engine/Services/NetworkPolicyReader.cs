@@ -7,20 +7,12 @@ namespace ConsulPets.Engine.Services;
 internal static class NetworkPolicyReader
 {
     /// <summary>Returns the policies of some namespaces. Null if one of them cannot be read.</summary>
-    public static async Task<NetworkPolicy[]?> ReadAsync(
-        ClusterConnection cluster,
-        IEnumerable<string> namespaces,
-        CancellationToken cancellationToken
-    )
+    public static async Task<NetworkPolicy[]?> ReadAsync(EvidenceStore store, IEnumerable<string> namespaces)
     {
-        IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(namespaces.Distinct().Select(ListAsync));
+        IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
+            namespaces.Distinct().Select(name => store.ListOptionalAsync(KubernetesResource.NetworkPolicies, name))
+        );
         return lists.Contains(null) ? null : [.. lists.SelectMany(static list => list!).Select(Parse)];
-
-        Task<IReadOnlyList<JsonElement>?> ListAsync(string namespaceName) =>
-            cluster.ReadOptionalAsync(
-                token => cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, namespaceName, null, null, token),
-                cancellationToken
-            );
     }
 
     private static NetworkPolicy Parse(JsonElement policy)

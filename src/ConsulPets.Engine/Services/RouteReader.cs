@@ -87,8 +87,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceCatalog catalog, bo
             "service:read",
             ServiceJson.ParseRoutes
         );
-        bool isRefused =
-            !chain.TryGet(out _, out ObservedFailure? failure) && failure.ErrorId == ErrorId.ConsulRequestFailed;
+        bool isRefused = chain.Failure is { ErrorId: ErrorId.ConsulRequestFailed };
         return isRefused && !isInMesh ? noRoutes : chain;
     }
 

@@ -83,7 +83,7 @@ internal sealed class ServiceCatalogReader(ServiceReads reads, ServicePod? pod)
         {
             // A virtual service has no instance to hide. Only the request for its proxies shows that the token cannot
             // read it.
-            bool isDenied = !proxies.TryGet(out _, out failure) && failure.IsDenied;
+            bool isDenied = proxies.Failure is { IsDenied: true };
             return new(new ServiceCatalog(name, [], list.IsComplete && !isDenied, proxies, new(Array.Empty<string>())));
         }
 

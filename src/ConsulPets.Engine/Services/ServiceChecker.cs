@@ -7,7 +7,7 @@ using ConsulPets.Stale;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Reads what concerns one service or Pod, and runs its checks.</summary>
-internal sealed class ServiceChecker(ClusterConnection cluster)
+internal sealed class ServiceChecker(ClusterConnection cluster, ObservedWorkload workload, CancellationToken stopToken)
 {
     /// <summary>Null to run nothing in a Pod.</summary>
     public TrafficRequest? Traffic { get; init; }
@@ -15,63 +15,48 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     private bool IsRetry { get; init; }
 
     /// <param name="name">The service. Null to find that of the Pod.</param>
-    public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
-        ObservedWorkload workload,
-        string? name,
-        NamedPod? pod,
-        ServiceSource? source,
-        CancellationToken cancellationToken
-    )
+    public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(string? name, NamedPod? pod, ServiceSource? source)
     {
-        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
+        PetSetObservation set = await ObserveAsync();
         if (set.Consul is not { HasLeader: true })
         {
-            return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
+            return [await DiagnoseServersAsync(set, set.ConsulRefusal)];
         }
 
-        using var reads = new ServiceReads(cluster, set, cancellationToken, asksLeader: true);
+        using var reads = new ServiceReads(cluster, set, stopToken, asksLeader: true);
         return pod is null
-            ? await CheckServiceAsync(reads, name!, null, source, cancellationToken)
-            : await CheckPodAsync(reads, pod, source, cancellationToken);
+            ? await CheckServiceAsync(reads, name!, null, source)
+            : await CheckPodAsync(reads, pod, source);
     }
 
-    public async Task<ServiceSelection> SelectAsync(
-        ObservedWorkload workload,
-        ServicePattern pattern,
-        CancellationToken cancellationToken
-    )
+    public async Task<ServiceSelection> SelectAsync(ServicePattern pattern)
     {
-        PetSetObservation set = await ObserveAsync(workload, cancellationToken);
+        PetSetObservation set = await ObserveAsync();
         if (set.Consul is not { HasLeader: true })
         {
-            return new ServiceSelection([], await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken));
+            return new ServiceSelection([], await DiagnoseServersAsync(set, set.ConsulRefusal));
         }
 
-        using var reads = new ServiceReads(cluster, set, cancellationToken, asksLeader: true);
+        using var reads = new ServiceReads(cluster, set, stopToken, asksLeader: true);
         return await new ServiceSelectionReader(reads, pattern).ReadAsync();
     }
 
-    private Task<PetSetObservation> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+    private Task<PetSetObservation> ObserveAsync() =>
         cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
+            () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), stopToken),
             static observation =>
                 observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
-            cancellationToken
+            stopToken
         );
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckPodAsync(
         ServiceReads reads,
         NamedPod podId,
-        ServiceSource? source,
-        CancellationToken cancellationToken
+        ServiceSource? source
     )
     {
         PetSetObservation set = reads.Set;
-        var podList = await reads.Store.ListAsync(
-            KubernetesResource.Pods,
-            podId.Namespace,
-            fields: $"metadata.name={podId.Name}"
-        );
+        var podList = await reads.Store.ListNamedAsync(KubernetesResource.Pods, podId.Namespace, podId.Name);
         if (!podList.TryGet(out IReadOnlyList<JsonElement>? pods, out ObservedFailure? failure))
         {
             return Report(CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)));
@@ -106,13 +91,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             name = "consul";
         }
 
-        return await CheckServiceAsync(
-            reads,
-            name,
-            ServicePods.FromRequestedPod(pod, failure),
-            source,
-            cancellationToken
-        );
+        return await CheckServiceAsync(reads, name, ServicePods.FromRequestedPod(pod, failure), source);
 
         ConsulPetSetCheck[] Report(CheckVerdict verdict) =>
             [ServiceChecks.CreateResult(ServiceCheckName.Pod, verdict, set)];
@@ -123,8 +102,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         ServiceReads reads,
         string name,
         ServicePods? pods,
-        ServiceSource? source,
-        CancellationToken cancellationToken
+        ServiceSource? source
     )
     {
         var readers = new ServiceReaders(reads);
@@ -133,11 +111,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         await injectorsRead;
         if (!result.TryGet(out ServiceCatalog? catalog, out ObservedFailure? failure))
         {
-            return
-            [
-                ServiceChecks.ExplainUnreadCatalog(failure, reads.Set)
-                    ?? await DiagnoseServersAsync(reads.Set, failure, cancellationToken),
-            ];
+            ConsulPetSetCheck? explanation = ServiceChecks.ExplainUnreadCatalog(failure, reads.Set);
+            return [explanation ?? await DiagnoseServersAsync(reads.Set, failure)];
         }
 
         if (catalog.DnsName?.CheckDatacenter(reads.Set.Consul!.Datacenter) is { } otherDatacenter)
@@ -149,23 +124,23 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         ServiceResults results = await readers.ReadAsync(catalog, pods, source, Traffic);
 
         // A rollout can replace a Pod while the probe starts.
-        if (
-            !IsRetry
-            && ServiceTrafficCheck.HasFault(results)
-            && await HasChangedAsync(results.Service, cancellationToken)
-        )
+        if (!IsRetry && ServiceTrafficCheck.HasFault(results) && await HasChangedAsync(results.Service))
         {
-            var checker = new ServiceChecker(cluster) { Traffic = Traffic, IsRetry = true };
-            return await checker.RunAsync(reads.Set.Workload, name, pods.Requested?.Id, source, cancellationToken);
+            var checker = new ServiceChecker(cluster, reads.Set.Workload, stopToken)
+            {
+                Traffic = Traffic,
+                IsRetry = true,
+            };
+            return await checker.RunAsync(name, pods.Requested?.Id, source);
         }
 
         return ServiceChecks.Run(results);
     }
 
     // A store never reads again, so this needs a new one.
-    private async Task<bool> HasChangedAsync(ServiceState service, CancellationToken cancellationToken)
+    private async Task<bool> HasChangedAsync(ServiceState service)
     {
-        using var reads = new ServiceReads(cluster, service.Set, cancellationToken, asksLeader: true);
+        using var reads = new ServiceReads(cluster, service.Set, stopToken, asksLeader: true);
         Result<InstanceList> result = await reads.ReadInstancesAsync(service.Name);
         if (result.IfRead() is not { } instances)
         {
@@ -179,23 +154,15 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         return !service.HasSameInstances(service with { Catalog = catalog, Pods = pods });
     }
 
-    private async Task<ConsulPetSetCheck> DiagnoseServersAsync(
-        PetSetObservation set,
-        ObservedFailure? failure,
-        CancellationToken cancellationToken
-    )
+    private async Task<ConsulPetSetCheck> DiagnoseServersAsync(PetSetObservation set, ObservedFailure? failure)
     {
         if (failure is { IsDenied: true })
         {
-            return ServiceChecks.CreateResult(
-                ServiceCheckName.Servers,
-                CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)),
-                set
-            );
+            return Report(CheckVerdict.Unknown(CheckEvidence.Describe(failure, set)));
         }
 
         ReadAhead.DiscardPrefetchedResponses();
-        ConsulPetSetCheck firstCheck = (await new PetSetChecker(cluster).RunAsync(set.Workload, cancellationToken))[0];
+        ConsulPetSetCheck firstCheck = (await new PetSetChecker(cluster).RunAsync(set.Workload, stopToken))[0];
         string problem = failure?.Message
             ?? (set.Consul is null ? "No server responds." : "The servers have no leader.");
         if (firstCheck.Result == CheckResult.Failed)
@@ -211,10 +178,9 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             };
         }
 
-        return ServiceChecks.CreateResult(
-            ServiceCheckName.Servers,
-            CheckVerdict.Failed(problem, new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")),
-            set
-        );
+        return Report(CheckVerdict.Failed(problem, new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")));
+
+        ConsulPetSetCheck Report(CheckVerdict verdict) =>
+            ServiceChecks.CreateResult(ServiceCheckName.Servers, verdict, set);
     }
 }

@@ -12,29 +12,22 @@ internal static class ServiceJson
     public const string SyncedNamespaceKey = "external-k8s-ns";
     public const string SyncedPodKey = "external-k8s-ref-name";
 
-    /// <summary>Returns the instance in an entry of the endpoint <c>health</c>.</summary>
-    public static CatalogInstance ParseInstance(JsonElement entry, string? datacenter) =>
-        ParseInstance(
-            entry.Find("Node") ?? default,
-            entry.Find("Service") ?? default,
-            entry.Items("Checks").Select(ParseCheck),
-            datacenter
-        );
+    /// <summary>Returns the instances in a response of the endpoint <c>health</c>.</summary>
+    public static CatalogInstance[] ParseInstances(JsonElement list, string? datacenter) =>
+        [
+            .. from entry in list.Items()
+            let checks = entry.Items("Checks").Select(ParseCheck)
+            select ParseInstance(entry.Find("Node") ?? default, entry.Find("Service") ?? default, checks, datacenter),
+        ];
 
     /// <summary>Returns the instances in an entry of <see cref="DataKinds.ServicesAndChecks"/>.</summary>
     public static IEnumerable<CatalogInstance> ParseNode(JsonElement node, string? datacenter)
     {
         ILookup<string, InstanceCheck> checks = node.Items("Checks")
             .ToLookup(static check => check.Text("ServiceID"), ParseCheck);
-        foreach (JsonElement service in node.Items("Services"))
-        {
-            yield return ParseInstance(
-                node,
-                service,
-                [.. checks[string.Empty], .. checks[service.Text("ID")]],
-                datacenter
-            );
-        }
+        return from service in node.Items("Services")
+            let nodeAndServiceChecks = checks[string.Empty].Concat(checks[service.Text("ID")])
+            select ParseInstance(node, service, nodeAndServiceChecks, datacenter);
     }
 
     private static CatalogInstance ParseInstance(
@@ -65,23 +58,16 @@ internal static class ServiceJson
             SidecarOf = instance.SidecarOf,
             ProxiedService = service.TextOrNull("Proxy", "DestinationServiceName"),
             IsTransparent = service.Text("Proxy", "Mode") == "transparent",
-            Upstreams =
-            [
-                .. from upstream in service.Items("Proxy", "Upstreams")
-                where !upstream.Is("CentrallyConfigured")
-                select (
-                    ParseTarget(
-                        upstream.Text("DestinationName"),
-                        upstream.TextOrNull("DestinationPeer"),
-                        upstream,
-                        datacenter
-                    ),
-                    upstream.Count("LocalBindPort")
-                ),
-            ],
+            Upstreams = [.. ParseUpstreams(service, datacenter)],
             Checks = [.. checks],
         };
     }
+
+    private static IEnumerable<(RouteTarget, int)> ParseUpstreams(JsonElement service, string? datacenter) =>
+        from upstream in service.Items("Proxy", "Upstreams")
+        where !upstream.Is("CentrallyConfigured")
+        let target = ParseTarget(upstream, "DestinationName", "DestinationPeer", datacenter)
+        select (target, upstream.Count("LocalBindPort"));
 
     private static InstanceCheck ParseCheck(JsonElement check)
     {
@@ -158,7 +144,7 @@ internal static class ServiceJson
         RouteTarget GetTargetById(string id)
         {
             JsonElement target = chain.Find("Targets", id) ?? default;
-            return ParseTarget(target.Text("Service"), target.TextOrNull("Peer"), target, chain.Text("Datacenter")) with
+            return ParseTarget(target, "Service", "Peer", chain.Text("Datacenter")) with
             {
                 Subset = target.TextOrNull("ServiceSubset"),
                 Filter = target.TextOrNull("Subset", "Filter"),
@@ -191,6 +177,9 @@ internal static class ServiceJson
             ],
         };
 
+    public static BindingRule ParseRule(JsonElement rule) =>
+        new(rule.Text("AuthMethod"), rule.Text("Selector"), rule.Text("BindType"), rule.Text("BindName"));
+
     public static TokenGrants ParseGrants(JsonElement token)
     {
         return new(
@@ -216,18 +205,14 @@ internal static class ServiceJson
         return string.Join(' ', match.Texts("Methods").Append(path).Concat(headers));
     }
 
-    private static RouteTarget ParseTarget(string service, string? peer, JsonElement item, string? datacenter)
+    private static RouteTarget ParseTarget(JsonElement item, string nameField, string peerField, string? datacenter)
     {
+        string[] scopeFields = ["Namespace", "Partition", "DestinationNamespace", "DestinationPartition"];
+        string? peer = item.TextOrNull(peerField);
         bool isOtherDatacenter = peer is null && item.Text("Datacenter") != datacenter;
-        return new RouteTarget(service, isOtherDatacenter ? item.TextOrNull("Datacenter") : null, peer)
+        return new RouteTarget(item.Text(nameField), isOtherDatacenter ? item.TextOrNull("Datacenter") : null, peer)
         {
-            IsInOtherNamespace = NamesOtherNamespace(
-                item,
-                "Namespace",
-                "Partition",
-                "DestinationNamespace",
-                "DestinationPartition"
-            ),
+            IsInOtherNamespace = NamesOtherNamespace(item, scopeFields),
         };
     }
 }

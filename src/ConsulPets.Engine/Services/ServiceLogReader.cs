@@ -1,4 +1,3 @@
-using System.Globalization;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
@@ -11,8 +10,8 @@ internal sealed class ServiceLogReader(ServiceReads reads)
     private const int MaxPods = 3;
 
     // These limit the download from a busy server. Older lines can be about a problem that is already fixed.
-    private const int MaxLogSeconds = 3600;
     private const int MaxLogLines = 2000;
+    private static readonly TimeSpan LogWindow = TimeSpan.FromHours(1);
 
     public async Task<ServiceLogs> ReadAsync(ServiceState service, bool areAclsOff)
     {
@@ -56,27 +55,14 @@ internal sealed class ServiceLogReader(ServiceReads reads)
             : await new PodExplainer(reads.Cluster).ExplainAsync(state, reads.Set, reads.StopToken);
     }
 
-    private Task<Result<Denial[]>> ReadDenialsAsync(string namespaceName, string pod, string container)
+    private async Task<Result<Denial[]>> ReadDenialsAsync(string namespaceName, string pod, string container)
     {
-        (string, string?)[] options =
-        [
-            ("container", container),
-            ("timestamps", "true"),
-            ("sinceSeconds", MaxLogSeconds.ToString(CultureInfo.InvariantCulture)),
-            ("tailLines", MaxLogLines.ToString(CultureInfo.InvariantCulture)),
-        ];
-        return reads.Store.TryAsync(async token =>
-        {
-            var denials = new List<Denial?>();
-            await foreach (string line in reads.Cluster.Api.ReadLogAsync(namespaceName, pod, options, token))
-            {
-                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
-                {
-                    denials.Add(Denial.Parse(text, time));
-                }
-            }
-
-            return denials.OfType<Denial>().ToArray();
-        });
+        var request = new LogRequest(namespaceName, pod, container, Since: LogWindow, MaxLines: MaxLogLines);
+        Result<LogEnd> result = await reads.Store.TryAsync(token =>
+            LogEnd.ReadAsync(reads.Cluster.Api, request, token)
+        );
+        return result.Select(static log =>
+            log.Entries.Select(static line => Denial.Parse(line.Text, line.Time)).OfType<Denial>().ToArray()
+        );
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
 using ConsulPets.Stale;
 
@@ -23,14 +24,11 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
     {
         List<JsonElement> podObjects = await FindCandidatesAsync();
         ServicePod[] candidates = [.. podObjects.Select(pod => reader.Read(pod, null))];
-        CatalogInstance[] unmatchedInstances =
-        [
-            .. catalog.Instances.Where(instance => !candidates.Any(pod => IsLiveOwner(pod, instance))),
-        ];
         CatalogInstance[] instancesByPriority =
         [
-            .. unmatchedInstances.Where(static instance => !instance.IsCritical),
-            .. unmatchedInstances.Where(static instance => instance.IsCritical),
+            .. catalog
+                .Instances.Where(instance => !candidates.Any(pod => IsLiveOwner(pod, instance)))
+                .OrderBy(static instance => instance.IsCritical),
         ];
         CatalogInstance[] instancesToLookUp =
         [
@@ -91,12 +89,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
         }
 
         // The role for the mesh cannot read nodes, but a Pod also shows that its node is in this cluster.
-        Result<IReadOnlyList<JsonElement>> nodes = await reads.Store.ListAsync(
-            KubernetesResource.Nodes,
-            null,
-            null,
-            $"metadata.name={node}"
-        );
+        var nodes = await reads.Store.ListNamedAsync(KubernetesResource.Nodes, null, node);
         IReadOnlyList<JsonElement>? matches = nodes.IfRead()
             ?? await SearchAsync(KubernetesResource.Pods, null, null, $"spec.nodeName={node}");
         return matches is [_, ..];
@@ -106,8 +99,8 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
     private async Task<IReadOnlyList<JsonElement>?> SearchAsync(
         KubernetesResource kind,
         string? namespaceName,
-        string? labels,
-        string? fields
+        string? labels = null,
+        string? fields = null
     )
     {
         Result<IReadOnlyList<JsonElement>> list = await reads.Store.ListAsync(kind, namespaceName, labels, fields);
@@ -133,27 +126,12 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
         ServicePod[] pods = [.. namespacePods.Select(pod => reader.Read(pod, null))];
         if (pods.Any(pod => pod.IsInjected && !(pod.IsReady && IsRegistered(pod))))
         {
-            IReadOnlyList<JsonElement>? services = await SearchAsync(
-                KubernetesResource.Services,
-                namespacePods.Key,
-                null,
-                null
-            );
+            IReadOnlyList<JsonElement>? services = await SearchAsync(KubernetesResource.Services, namespacePods.Key);
             pods = [.. namespacePods.Select(pod => reader.Read(pod, services))];
         }
 
         bool isRelated = catalog.Instances.Count == 0 || pods.Any(IsRegistered);
-        return [.. pods.Where(BelongsToService)];
-
-        bool BelongsToService(ServicePod pod)
-        {
-            if (IsRegistered(pod))
-            {
-                return true;
-            }
-
-            return pod.IsInjected ? JoinsService(pod) : isRelated;
-        }
+        return [.. pods.Where(pod => IsRegistered(pod) || (pod.IsInjected ? JoinsService(pod) : isRelated))];
     }
 
     private bool IsRegistered(ServicePod pod) => catalog.Instances.Any(pod.Owns);
@@ -197,28 +175,17 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
 
     private async Task<JsonElement[]> FindSelectedPodsAsync(string? namespaceName, string name)
     {
-        IReadOnlyList<JsonElement>? services = await SearchAsync(
-            KubernetesResource.Services,
-            namespaceName,
-            null,
-            $"metadata.name={name}"
-        );
+        var services = await SearchAsync(KubernetesResource.Services, namespaceName, fields: $"metadata.name={name}");
         if (services is null && namespaceName is null)
         {
             return await FindSelectedPodsAsync(reads.Set.Workload.Namespace, name);
         }
 
-        var selectors = new List<(string? Namespace, string Labels)>();
-        foreach (JsonElement service in services ?? [])
-        {
-            Dictionary<string, string> selector = service.Map("spec", "selector");
-            if (selector.Count > 0)
-            {
-                string labels = string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}"));
-                selectors.Add((service.Namespace(), labels));
-            }
-        }
-
+        IEnumerable<(string?, string)> selectors =
+            from service in services ?? []
+            let selector = NetworkFacts.GetSelector(service)
+            where !selector.IsEmpty
+            select ((string?)service.Namespace(), $"{selector}");
         JsonElement[] pods = await ListPodsAsync(selectors);
 
         // All parts of HashiCorp's chart have the label app=consul.
@@ -230,9 +197,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceCatalog catalo
     private async Task<JsonElement[]> ListPodsAsync(IEnumerable<(string? Namespace, string Labels)> selectors)
     {
         IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
-            selectors.Select(selector =>
-                SearchAsync(KubernetesResource.Pods, selector.Namespace, selector.Labels, null)
-            )
+            selectors.Select(selector => SearchAsync(KubernetesResource.Pods, selector.Namespace, selector.Labels))
         );
         return [.. lists.SelectMany(static list => list ?? [])];
     }

@@ -21,8 +21,7 @@ internal sealed class ServicePodReader(PetSetObservation set)
         Dictionary<string, string> labels = pod.Labels();
         Dictionary<string, string> annotations = pod.Annotations();
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
-        string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
-            ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
+        string? names = FindAnnotation("connect-service") ?? FindAnnotation("gateway-consul-service-name");
         PodState state = stateReader.Read(pod);
         return new ServicePod(state, pod.TextOrNull("spec", "serviceAccountName") ?? "default")
         {
@@ -30,18 +29,12 @@ internal sealed class ServicePodReader(PetSetObservation set)
             HasSidecar = Sidecars.HasProxy(pod),
             IsInjected =
                 labels.ContainsKey(MeshPodReader.InjectedLabel) || annotations.ContainsKey(MeshPodReader.InjectedLabel),
-            WantsInjection = bool.TryParse(
-                annotations.GetValueOrDefault($"{Prefix}connect-inject"),
-                out bool wantsInjection
-            )
-                ? wantsInjection
-                : null,
+            WantsInjection = bool.TryParse(FindAnnotation("connect-inject"), out bool isWanted) ? isWanted : null,
             ConsulNames = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 ?? [],
             Services = services?.Where(RegistersPod).Select(static service => service.Name()).ToArray(),
             SyncNames = [.. (services ?? []).Where(RegistersPod).Select(GetSyncName)],
-            IsInOtherConsulNamespace =
-                annotations.GetValueOrDefault($"{Prefix}consul-namespace") is not (null or "" or "default"),
+            IsInOtherConsulNamespace = FindAnnotation("consul-namespace") is not (null or "" or "default"),
             Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             NonTcpPorts = [.. GetNonTcpPorts(containers)],
             HasLoginCommand = containers.Any(HasLoginCommand),
@@ -49,8 +42,10 @@ internal sealed class ServicePodReader(PetSetObservation set)
             Labels = labels,
         };
 
+        string? FindAnnotation(string name) => annotations.GetValueOrDefault($"{Prefix}{name}");
+
         bool RegistersPod(JsonElement service) =>
-            MeshReader.RegistersPod(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
+            MeshReader.RegistersPod(service, labels, FindAnnotation("kubernetes-service"));
     }
 
     private PodState? FindAgentFault(JsonElement pod)

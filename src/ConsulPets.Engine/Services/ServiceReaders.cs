@@ -47,14 +47,18 @@ internal sealed class ServiceReaders(ServiceReads reads)
         store.Add(DnsToken, FindDnsTokenAsync, applies: isHidden);
         if (service.LacksRegistration)
         {
-            store.AddComposite(SetEvidence.Components, new ComponentReader(store, reads.Set).ReadAsync);
+            store.AddComposite(SetEvidence.Components, _ => new ComponentReader(store, reads.Set).ReadAsync());
         }
 
         // The list of all tokens ends ReadAhead, so it must not start with the small reads.
         store.AddComposite(Logins, _ => ReadLoginsAsync(service, areAclsOff), ReadCost.Large);
         if (traffic is not null)
         {
-            store.AddComposite(Traffic, token => ProbeAsync(traffic, service, token), ReadCost.Test);
+            store.AddComposite(
+                Traffic,
+                _ => new TrafficProbe(store, reads.Set).RunAsync(traffic, service),
+                ReadCost.Test
+            );
         }
 
         return new ServiceResults(service, await store.CollectAsync());
@@ -68,10 +72,4 @@ internal sealed class ServiceReaders(ServiceReads reads)
 
     private async Task<ServiceLogins> ReadLoginsAsync(ServiceState service, bool areAclsOff) =>
         areAclsOff ? ServiceLogins.None : await new LoginReader(reads, service).ReadAsync(await store.GetAsync(Logs));
-
-    private async Task<TrafficResults> ProbeAsync(
-        TrafficRequest request,
-        ServiceState service,
-        CancellationToken token
-    ) => await new TrafficProbe(store, reads.Set).RunAsync(request, service, await store.FindAsync(Settings), token);
 }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
 using ConsulPets.Services;
 
@@ -9,9 +8,9 @@ namespace ConsulPets.Engine.Services;
 internal sealed class ServiceReads : IDisposable
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
-    private static readonly EvidenceKey<Answer> HasAmpleMemory = new("the memory of the server");
-    private static readonly EvidenceKey<Answer> ReportsFiltering = new("whether Consul reports what ACLs hide");
 
+    private readonly Lazy<Task<bool>> hasAmpleMemory;
+    private readonly Lazy<Task<bool>> reportsFiltering;
     private readonly SemaphoreSlim largeReadLock = new(1);
     private readonly ObservedPod server;
 
@@ -30,11 +29,9 @@ internal sealed class ServiceReads : IDisposable
         Store.AddComposite(ServiceEvidence.Settings, _ =>
             ReadConsulAsync("agent/self", "agent:read", ServiceJson.ParseSettings)
         );
-        Store.AddComposite(ReportsFiltering, async _ => new Answer(await CanDetectFilteringAsync()));
+        reportsFiltering = new(CanDetectFilteringAsync);
         var reader = new LargeReader(cluster, set);
-        Store.AddComposite(HasAmpleMemory, async token => new Answer(
-            await reader.CanReadDirectlyAsync(server, static sizes => sizes.Catalog, token)
-        ));
+        hasAmpleMemory = new(() => reader.CanReadDirectlyAsync(server, static sizes => sizes.Catalog, StopToken));
     }
 
     public EvidenceStore Store { get; }
@@ -93,12 +90,9 @@ internal sealed class ServiceReads : IDisposable
             return new(failure);
         }
 
-        if (list.Items.Length > 0 || list.IsComplete)
-        {
-            return new(list.Items);
-        }
-
-        return new(ServiceCatalog.DescribeHidden(meshOnly ? "proxies" : "instances", service));
+        bool canBeHidden = list.Items.Length == 0 && !list.IsComplete;
+        string content = meshOnly ? "proxies" : "instances";
+        return canBeHidden ? new(ServiceCatalog.DescribeHidden(content, service)) : new(list.Items);
     }
 
     /// <summary>Returns an empty text if the peering does not exist.</summary>
@@ -128,7 +122,7 @@ internal sealed class ServiceReads : IDisposable
     public Task<Result<CatalogList>> ReadCatalogListAsync(string path, Func<DataSizes, long> estimateBytes) =>
         TolerantRead.RunAsync<CatalogList>(async () =>
         {
-            Answer reportsFiltering = await Store.GetAsync(ReportsFiltering);
+            bool showsFiltering = await reportsFiltering.Value;
             (JsonElement list, bool isFiltered) = await SendLargeAsync(
                 server,
                 agent => agent.ReadCatalogListAsync(path, StopToken),
@@ -136,7 +130,7 @@ internal sealed class ServiceReads : IDisposable
                 waitsForMemory: true,
                 StopToken
             );
-            return new CatalogList(list, reportsFiltering.IsYes && !isFiltered);
+            return new CatalogList(list, showsFiltering && !isFiltered);
         });
 
     public void Dispose() => largeReadLock.Dispose();
@@ -149,7 +143,7 @@ internal sealed class ServiceReads : IDisposable
         CancellationToken cancellationToken
     )
     {
-        Task<Answer> reportsFiltering = Store.GetAsync(ReportsFiltering);
+        Task<bool> showsFiltering = reportsFiltering.Value;
         try
         {
             (JsonElement list, bool isFiltered) = await SendLargeAsync(
@@ -159,11 +153,8 @@ internal sealed class ServiceReads : IDisposable
                 waitsForMemory,
                 cancellationToken
             );
-            CatalogInstance[] instances =
-            [
-                .. list.Items().Select(entry => ServiceJson.ParseInstance(entry, Set.Consul!.Datacenter)),
-            ];
-            return new InstanceList(instances, IsComplete: (await reportsFiltering).IsYes && !isFiltered, isFiltered);
+            CatalogInstance[] instances = ServiceJson.ParseInstances(list, Set.Consul!.Datacenter);
+            return new InstanceList(instances, IsComplete: await showsFiltering && !isFiltered, isFiltered);
         }
         catch (ConsulPetsException exception) when (exception.IsBadRequest)
         {
@@ -186,7 +177,7 @@ internal sealed class ServiceReads : IDisposable
         CancellationToken cancellationToken
     )
     {
-        if ((await Store.GetAsync(HasAmpleMemory)).IsYes)
+        if (await hasAmpleMemory.Value)
         {
             return await read(Cluster.Agent(Set.Workload, pod));
         }
@@ -214,8 +205,6 @@ internal sealed class ServiceReads : IDisposable
         // A token that sees no member sees no node, and does not show the version of the servers.
         return Set.Consul!.Members.Count > 0 && await Agent.CanDetectFilteringAsync(Set.Consul.Members, StopToken);
     }
-
-    private sealed record Answer(bool IsYes);
 }
 
 /// <param name="IsComplete">Whether ACLs are known to hide no instance.</param>

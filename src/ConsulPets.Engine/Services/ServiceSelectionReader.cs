@@ -46,21 +46,9 @@ internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern 
         JsonElement checks = await ReadListAsync($"health/state/any?filter={filter}", static sizes =>
             sizes.Catalog / 2
         );
-        HashSet<string> names = [];
-        HashSet<string> nodes = [];
-        foreach (JsonElement check in checks.Items())
-        {
-            if (check.TextOrNull("ServiceName") is { } name)
-            {
-                names.Add(name);
-            }
-            else
-            {
-                nodes.Add(check.Text("Node"));
-            }
-        }
-
-        foreach (string node in nodes)
+        HashSet<string> names = [.. checks.Items().Select(GetService).OfType<string>()];
+        IEnumerable<JsonElement> nodeChecks = checks.Items().Where(static check => GetService(check) is null);
+        foreach (string node in nodeChecks.Select(static check => check.Text("Node")).Distinct())
         {
             JsonElement list = await ReadListAsync(
                 $"catalog/node-services/{Uri.EscapeDataString(node)}",
@@ -70,6 +58,8 @@ internal sealed class ServiceSelectionReader(ServiceReads reads, ServicePattern 
         }
 
         return names;
+
+        static string? GetService(JsonElement check) => check.TextOrNull("ServiceName");
     }
 
     // A service of which only sidecars are left is in no list, and the checks of its sidecars can pass.

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Diagnostics;
@@ -13,14 +11,8 @@ internal static class TrafficPod
     public static List<string> CreateCommand(IEnumerable<TrafficTarget> targets, bool isForTemporaryPod = false)
     {
         string prologue = isForTemporaryPod ? "exec >> /dev/termination-log\nis_substitute=1\n" : string.Empty;
-        List<string> command = ["sh", "-c", prologue + ShellScript.ReadWithoutComments("traffic.sh"), "sh"];
-        foreach (TrafficTarget target in targets)
-        {
-            command.Add(target.Host);
-            command.Add(target.Port.ToString(CultureInfo.InvariantCulture));
-        }
-
-        return command;
+        IEnumerable<string> arguments = targets.SelectMany(static target => (string[])[target.Host, $"{target.Port}"]);
+        return ["sh", "-c", prologue + ShellScript.ReadWithoutComments("traffic.sh"), "sh", .. arguments];
     }
 
     /// <param name="caller">
@@ -30,8 +22,7 @@ internal static class TrafficPod
         ObservedWorkload workload,
         JsonElement template,
         JsonElement? caller,
-        IEnumerable<TrafficTarget> targets,
-        bool hasAssignedUser
+        IEnumerable<TrafficTarget> targets
     )
     {
         // An owner must be in the same namespace.
@@ -39,14 +30,13 @@ internal static class TrafficPod
             ? HelperPod.CreateOwnerReference(workload)
             : HelperPod.CreateOwnerReference(KubernetesResource.Pods, caller.Value);
         JsonObject pod = HelperPod.BuildForCommand(
-            $"{workload.Name}-traffic-{RandomNumberGenerator.GetHexString(5, lowercase: true)}",
+            ApplicationPod.CreateName(workload, "traffic"),
             caller?.Namespace() ?? workload.Namespace,
             owner,
             template,
             ConsulContainer.Find(template.GetProperty("spec")),
             CreateCommand(targets, isForTemporaryPod: true)
         );
-        ApplicationPod.Restrict(pod, caller ?? template, hasAssignedUser);
         if (caller is not null)
         {
             AdaptToCaller(pod, caller.Value, workload);
@@ -61,14 +51,10 @@ internal static class TrafficPod
         IReadOnlyList<TrafficTarget> targets
     )
     {
-        ILookup<string, string[]> lines = output
-            .Split('\n')
-            .Select(static line => line.TrimEnd().Split(' '))
-            .ToLookup(static words => words[0]);
         var results = new Dictionary<TrafficTarget, TrafficResult>();
         for (int index = 0; index < targets.Count; index++)
         {
-            string[] words = lines[index.ToString(CultureInfo.InvariantCulture)].FirstOrDefault([]);
+            string[] words = ApplicationPod.FindLine(output, index);
             if (words.Length < 2 || !Enum.TryParse(words[1], out TrafficOutcome outcome))
             {
                 return null;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Diagnostics;
-using ConsulPets.Engine.Manifests;
 using ConsulPets.Services;
 using ConsulPets.Stale;
 
@@ -17,15 +16,11 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
     private readonly ClusterConnection cluster = store.Cluster;
     private readonly ObservedWorkload workload = set.Workload;
 
-    public async Task<TrafficResults> RunAsync(
-        TrafficRequest request,
-        ServiceState service,
-        AccessSettings? settings,
-        CancellationToken cancellationToken
-    )
+    public async Task<TrafficResults> RunAsync(TrafficRequest request, ServiceState service)
     {
         ReadAhead.DiscardPrefetchedResponses();
         ServicePod? pod = service.Pods.Requested;
+        AccessSettings? settings = await store.FindAsync(ServiceEvidence.Settings);
         var plan = TrafficPlan.Create(
             service.Name,
             service.LiveInstances,
@@ -34,7 +29,7 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
             service.Catalog.DnsName
         );
         Result<ObservedTraffic> traffic = await TolerantRead.RunAsync<ObservedTraffic>(async () =>
-            await ProbeServiceAsync(request.Caller, plan, service.Pods, cancellationToken)
+            await ProbeServiceAsync(request.Caller, plan, service.Pods)
         );
         if (pod is null || !request.IsDeep)
         {
@@ -42,7 +37,7 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
         }
 
         Result<ConsulAddressTraffic> consul = await TolerantRead.RunAsync<ConsulAddressTraffic>(async () =>
-            await ProbeConsulAsync(pod.Id, cancellationToken)
+            await ProbeConsulAsync(pod.Id)
         );
         return new TrafficResults(plan, traffic, consul);
     }
@@ -59,14 +54,9 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
     private static IEnumerable<JsonElement> GetRunningContainers(JsonElement pod) =>
         GetApplicationContainers(pod).Where(container => ContainerStatus.Read(pod, container.Text("name")).IsRunning);
 
-    private async Task<ObservedTraffic> ProbeServiceAsync(
-        NamedPod? callerId,
-        TrafficPlan plan,
-        ServicePods pods,
-        CancellationToken cancellationToken
-    )
+    private async Task<ObservedTraffic> ProbeServiceAsync(NamedPod? callerId, TrafficPlan plan, ServicePods pods)
     {
-        JsonElement? caller = callerId is null ? null : await ReadPodAsync(callerId, cancellationToken);
+        JsonElement? caller = callerId is null ? null : await ReadPodAsync(callerId);
         if (plan.Targets.Count == 0)
         {
             return CreateEmptyResult(callerId);
@@ -74,15 +64,12 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
 
         if (caller is null)
         {
-            return await RunInTemporaryPodAsync(new TrafficOrigin(Caller: null), null, plan.Targets, cancellationToken);
+            return await RunInTemporaryPodAsync(new TrafficOrigin(Caller: null), null, plan.Targets);
         }
 
-        Task<NetworkPolicy[]?> policiesRead = NetworkPolicyReader.ReadAsync(
-            cluster,
-            pods.Found.Select(static pod => pod.Id.Namespace).Prepend(caller.Value.Namespace()),
-            cancellationToken
-        );
-        ObservedTraffic traffic = await RunAsCallerAsync(caller.Value, plan.Targets, cancellationToken);
+        IEnumerable<string> namespaces = pods.Found.Select(static pod => pod.Id.Namespace);
+        var policiesRead = NetworkPolicyReader.ReadAsync(store, namespaces.Prepend(caller.Value.Namespace()));
+        ObservedTraffic traffic = await RunAsCallerAsync(caller.Value, plan.Targets);
         NetworkPolicy[]? policies = await policiesRead;
         if (!traffic.Origin.IsTemporary)
         {
@@ -96,27 +83,27 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
         return traffic with { Origin = NetworkPolicy.Evaluate(traffic.Origin, policies, callerPod, targets) };
     }
 
-    private async Task<ConsulAddressTraffic> ProbeConsulAsync(NamedPod podId, CancellationToken cancellationToken)
+    private async Task<ConsulAddressTraffic> ProbeConsulAsync(NamedPod podId)
     {
-        JsonElement pod = await ReadPodAsync(podId, cancellationToken);
-        ConfiguredAddress? address = await FindConsulAddressAsync(pod, cancellationToken);
+        JsonElement pod = await ReadPodAsync(podId);
+        ConfiguredAddress? address = await FindConsulAddressAsync(pod);
         if (address is null)
         {
             return new ConsulAddressTraffic(null, null, CreateEmptyResult(podId));
         }
 
         List<TrafficTarget> targets = [address.Target, TrafficTarget.ClusterName];
-        TrafficTarget? service = await FindServerServiceAsync(cancellationToken);
+        TrafficTarget? service = await FindServerServiceAsync();
         if (service is not null)
         {
             targets.Add(service);
         }
 
-        ObservedTraffic traffic = await RunAsCallerAsync(pod, targets, cancellationToken);
+        ObservedTraffic traffic = await RunAsCallerAsync(pod, targets);
         return new ConsulAddressTraffic(address, service, traffic);
     }
 
-    private async Task<ConfiguredAddress?> FindConsulAddressAsync(JsonElement pod, CancellationToken cancellationToken)
+    private async Task<ConfiguredAddress?> FindConsulAddressAsync(JsonElement pod)
     {
         foreach (JsonElement container in GetApplicationContainers(pod))
         {
@@ -130,12 +117,7 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
         const string Variable = ConsulAddressFinder.StandardVariable;
         foreach (JsonElement container in GetRunningContainers(pod))
         {
-            (string output, _) = await TryCommandAsync(
-                pod,
-                container,
-                ["sh", "-c", $"echo \"${Variable}\""],
-                cancellationToken
-            );
+            (string output, _) = await TryCommandAsync(pod, container, ["sh", "-c", $"echo \"${Variable}\""]);
             if (ConsulAddressFinder.Parse(Variable, output.Trim()) is { } address)
             {
                 return address;
@@ -145,16 +127,15 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
         return null;
     }
 
-    private async Task<TrafficTarget?> FindServerServiceAsync(CancellationToken cancellationToken)
+    private async Task<TrafficTarget?> FindServerServiceAsync()
     {
         if (ApplicationsCheck.FindReasonToSkip(set) is not null)
         {
             return null;
         }
 
-        IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
-            token => ServiceLister.ReadAsync(store, workload, token),
-            cancellationToken
+        IReadOnlyList<ListedService>? services = await store.ReadOptionalAsync(token =>
+            ServiceLister.ReadAsync(store, workload, token)
         );
         ClientEndpoint? endpoint = ClientEndpoints
             .Find(set, services ?? [], [ServiceSelectors.GetClientServiceName(workload.Name)])
@@ -164,41 +145,25 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
             : new TrafficTarget($"{endpoint.Service.Name}.{workload.Namespace}.svc", endpoint.Number);
     }
 
-    private async Task<JsonElement> ReadPodAsync(NamedPod pod, CancellationToken cancellationToken)
-    {
-        JsonElement? json = await cluster.Api.FindInListAsync(
-            KubernetesResource.Pods,
-            pod.Namespace,
-            pod.Name,
-            cancellationToken
+    private async Task<JsonElement> ReadPodAsync(NamedPod pod) =>
+        await cluster.Api.FindInListAsync(KubernetesResource.Pods, pod.Namespace, pod.Name, store.StopToken)
+        ?? throw new ConsulPetsException(
+            ErrorId.InvalidArgument,
+            $"The Pod {pod.FullName} does not exist.",
+            "Specify an existing Pod as namespace/name.",
+            pod.FullName
         );
-        return json
-            ?? throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                $"The Pod {pod.FullName} does not exist.",
-                "Specify an existing Pod as namespace/name.",
-                pod.FullName
-            );
-    }
 
     // All containers of a Pod have the same network and DNS settings.
-    private async Task<ObservedTraffic> RunAsCallerAsync(
-        JsonElement caller,
-        IReadOnlyList<TrafficTarget> targets,
-        CancellationToken cancellationToken
-    )
+    private async Task<ObservedTraffic> RunAsCallerAsync(JsonElement caller, IReadOnlyList<TrafficTarget> targets)
     {
         var id = new NamedPod(caller.Namespace(), caller.Name(), caller.Uid());
         cluster.OnWaiting?.Invoke($"connecting from {id.FullName}");
+        List<string> command = TrafficPod.CreateCommand(targets);
         string obstacle = "no container of the application runs";
         foreach (JsonElement container in GetRunningContainers(caller))
         {
-            (string output, string? error) = await TryCommandAsync(
-                caller,
-                container,
-                TrafficPod.CreateCommand(targets),
-                cancellationToken
-            );
+            (string output, string? error) = await TryCommandAsync(caller, container, command);
             if (TrafficPod.ParseResults(output, targets) is { } results)
             {
                 return new ObservedTraffic(new TrafficOrigin(id) { HasSidecar = Sidecars.HasProxy(caller) }, results);
@@ -211,17 +176,16 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
             .Texts("spec", "dnsConfig", "nameservers")
             .Any(static server => new TrafficTarget(server).IsLoopback);
         var origin = new TrafficOrigin(id, obstacle) { LacksResolver = hasLocalResolver };
-        return await RunInTemporaryPodAsync(origin, caller, targets, cancellationToken);
+        return await RunInTemporaryPodAsync(origin, caller, targets);
     }
 
     private async Task<(string Output, string? Error)> TryCommandAsync(
         JsonElement pod,
         JsonElement container,
-        List<string> arguments,
-        CancellationToken cancellationToken
+        List<string> arguments
     )
     {
-        using var timeoutSource = new Deadline(CommandTimeout, cancellationToken);
+        using var timeoutSource = new Deadline(CommandTimeout, store.StopToken);
         var command = new PodCommand(cluster.Api.Connection, pod.Namespace(), pod.Name(), container.Text("name"));
         try
         {
@@ -232,12 +196,10 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
             when (exception is { ErrorId: ErrorId.PodCommandFailed, RemoteMessage: { } message })
         {
             bool lacksShell = message.Contains("executable file", StringComparison.Ordinal);
-            return (
-                string.Empty,
-                lacksShell ? "the image lacks sh" : ServiceChecks.Quote(message.TrimEnd('.')).TrimEnd('.')
-            );
+            string error = lacksShell ? "the image lacks sh" : ServiceChecks.Quote(message.TrimEnd('.')).TrimEnd('.');
+            return (string.Empty, error);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (!store.StopToken.IsCancellationRequested)
         {
             return (string.Empty, "the command does not finish");
         }
@@ -246,16 +208,13 @@ internal sealed class TrafficProbe(EvidenceStore store, PetSetObservation set)
     private async Task<ObservedTraffic> RunInTemporaryPodAsync(
         TrafficOrigin origin,
         JsonElement? caller,
-        IReadOnlyList<TrafficTarget> targets,
-        CancellationToken cancellationToken
+        IReadOnlyList<TrafficTarget> targets
     )
     {
         cluster.OnWaiting?.Invoke("connecting from a short-lived Pod");
-        JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
-        string namespaceName = caller?.Namespace() ?? workload.Namespace;
-        bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, namespaceName, cancellationToken);
-        JsonObject pod = TrafficPod.Build(workload, template, caller, targets, hasAssignedUser);
-        TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
+        JsonElement template = (await store.GetWorkloadAsync(workload, store.StopToken)).Template();
+        JsonObject pod = TrafficPod.Build(workload, template, caller, targets);
+        TemporaryPodResult result = await ApplicationPod.RunAsync(store, pod, caller ?? template);
         if (TrafficPod.ParseResults(result.Output, targets) is not { } results)
         {
             throw new ConsulPetsException(

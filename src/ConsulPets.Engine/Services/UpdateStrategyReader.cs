@@ -12,11 +12,8 @@ internal sealed class UpdateStrategyReader(ServiceReads reads)
         var strategies = new Dictionary<WorkloadId, Result<RolloutStrategy>>();
         foreach (WorkloadId owner in StandbyRules.FindWorkloadsToRead(pods))
         {
-            Result<IReadOnlyList<JsonElement>> list = await reads.Store.ListAsync(
-                owner.Kind == "DaemonSet" ? KubernetesResource.DaemonSets : KubernetesResource.StatefulSets,
-                owner.Namespace,
-                fields: $"metadata.name={owner.Name}"
-            );
+            var kind = owner.Kind == "DaemonSet" ? KubernetesResource.DaemonSets : KubernetesResource.StatefulSets;
+            var list = await reads.Store.ListNamedAsync(kind, owner.Namespace, owner.Name);
             strategies[owner] = list.Select(static workloads => Parse(workloads.SingleOrDefault()));
         }
 

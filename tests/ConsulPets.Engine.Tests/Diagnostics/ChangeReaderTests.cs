@@ -29,9 +29,10 @@ public class ChangeReaderTests : FakeClusterTest
         );
         JsonElement workload = JsonSerializer.SerializeToElement(Lab.Set.Workload);
         var sources = new TemplateSources(workload, [("ConfigMap", configMap)], []);
-        var reader = new ChangeReader(Lab.Cluster, await Lab.ObserveAsync(), sources);
+        var store = new EvidenceStore(Lab.Cluster, defaultTimeout: null, Token);
+        var reader = new ChangeReader(store, await Lab.ObserveAsync(), sources);
 
-        ObservedChange change = Assert.Single(await reader.ReadAsync(Token));
+        ObservedChange change = Assert.Single(await reader.ReadAsync());
 
         Assert.Equal(expected, change.Differences);
     }

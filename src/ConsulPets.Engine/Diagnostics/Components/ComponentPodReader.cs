@@ -48,7 +48,7 @@ internal sealed class ComponentPodReader(PetSetObservation set)
             pod.Text("status", "podIP"),
             .. pod.Items("status", "podIPs").Select(static address => address.Text("ip")),
         ];
-        JsonElement container = pod.Items("spec", "containers").First(item => item.Text("name") == name);
+        JsonElement container = pod.Container(name);
         if (container.Items("ports").Any(static port => port.Count("hostPort") > 0))
         {
             addresses.Add(pod.Text("status", "hostIP"));

@@ -35,38 +35,35 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
         return new CreationFailure(id, condition.Text("message"), condition.Time("lastTransitionTime") ?? default);
     }
 
-    public async Task<Result<ObservedComponents>> ReadAsync(CancellationToken cancellationToken)
+    public async Task<Result<ObservedComponents>> ReadAsync()
     {
         if (set.Consul is not { HasLeader: true })
         {
             return new(ObservedFailure.NotApplicable);
         }
 
-        var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods, cancellationToken);
-        var deploymentsRead = ListReleaseAsync(KubernetesResource.Deployments, cancellationToken);
-        var daemonSetsRead = ListReleaseAsync(KubernetesResource.DaemonSets, cancellationToken);
-        Result<PodSearch> searchResult = await SearchPodsAsync(cancellationToken);
-        Result<JsonElement[]>[] lists = await Task.WhenAll(releasePodsRead, deploymentsRead, daemonSetsRead);
-        if (
-            !(await releasePodsRead).TryGet(out JsonElement[]? releasePods, out ObservedFailure? failure)
-            || !searchResult.TryGet(out PodSearch? search, out failure)
-        )
+        var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods);
+        var deploymentsRead = ListReleaseAsync(KubernetesResource.Deployments);
+        var daemonSetsRead = ListReleaseAsync(KubernetesResource.DaemonSets);
+        Result<PodSearch> searchResult = await SearchPodsAsync();
+        Result<JsonElement[]> podList = await releasePodsRead;
+        Result<JsonElement[]> deployments = await deploymentsRead;
+        Result<JsonElement[]> daemonSets = await daemonSetsRead;
+        if (!podList.TryGet(out var releasePods, out var failure) || !searchResult.TryGet(out var search, out failure))
         {
             return new(failure);
         }
 
-        ObservedFailure? serviceFailure = await AddApplicationsAsync(search, cancellationToken);
+        ObservedFailure? serviceFailure = await AddApplicationsAsync(search);
 
         // A Pod of the release without an owner is a test of Helm.
         IEnumerable<ComponentPod> pods = releasePods
             .Where(static pod => pod.Owners().Any())
             .Select(podReader.Read)
             .Concat(search.Agents);
-        Dictionary<WorkloadId, ObservedComponent> components = ObservedComponent
-            .FromPods(pods)
-            .ToDictionary(static component => component.Id);
-        await AddWorkloadsAsync(components, "Deployment", await deploymentsRead, cancellationToken);
-        await AddWorkloadsAsync(components, "DaemonSet", await daemonSetsRead, cancellationToken);
+        var components = ObservedComponent.FromPods(pods).ToDictionary(static component => component.Id);
+        await AddWorkloadsAsync(components, "Deployment", deployments);
+        await AddWorkloadsAsync(components, "DaemonSet", daemonSets);
 
         var faults = new ComponentFaults(new ObservedComponents([.. components.Values]), set.ObservedAt);
         IEnumerable<ObservedComponent> faultyComponents = faults
@@ -83,21 +80,17 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
 
         var result = new ObservedComponents([.. components.Values])
         {
-            ListFailure = lists.Select(static list => list.Failure).OfType<ObservedFailure>().FirstOrDefault()
-                ?? serviceFailure,
+            ListFailure = deployments.Failure ?? daemonSets.Failure ?? serviceFailure,
             HasUnreadPods = !Deep && search.PodCount >= KubernetesApi.PageSize,
         };
 
-        result = await new ComponentLogSampler(cluster, set).AddErrorsAsync(result, cancellationToken);
+        result = await new ComponentLogSampler(cluster, set).AddErrorsAsync(result, store.StopToken);
 
         // Only a dry run shows whether an injector without Pods keeps Kubernetes from creating other Pods.
         if (result.Injector is { } injector && (Deep || injector.Replicas == 0))
         {
-            var probe = new InjectionProbe(cluster, set.Workload, injector);
-            result = result with
-            {
-                Injection = await probe.RunAsync(search.Namespace, search.WaitingNamespaces, cancellationToken),
-            };
+            var probe = new InjectionProbe(store, set.Workload, injector);
+            result = result with { Injection = await probe.RunAsync(search.Namespace, search.WaitingNamespaces) };
         }
 
         return new(result);
@@ -109,23 +102,22 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
             component.FindFaultyPod(set.ObservedAt) is { } pod
                 ? component with
                 {
-                    Explanation = await explainer.ExplainAsync(pod, set, cancellationToken),
+                    Explanation = await explainer.ExplainAsync(pod, set, store.StopToken),
                 }
                 : component;
     }
 
     // The fault of an agent concerns only its application, unless a Service leads other Pods to that agent.
-    private async Task<ObservedFailure?> AddApplicationsAsync(PodSearch search, CancellationToken cancellationToken)
+    private async Task<ObservedFailure?> AddApplicationsAsync(PodSearch search)
     {
         ObservedFailure? failure = null;
         foreach (IGrouping<string, JsonElement> pods in search.FaultySharedPods.GroupBy(static pod => pod.Namespace()))
         {
-            Result<IReadOnlyList<JsonElement>> list = await cluster.ReadEvidenceAsync<IReadOnlyList<JsonElement>>(
-                async token => await cluster.Api.ListAsync(KubernetesResource.Services, pods.Key, null, null, token),
-                cancellationToken
+            var list = await store.TryAsync(
+                token => cluster.Api.ListAsync(KubernetesResource.Services, pods.Key, null, null, token),
+                EvidenceStore.ShortTimeout
             );
-            list.TryGet(out IReadOnlyList<JsonElement>? services, out _);
-            search.Agents.AddRange(pods.Select(pod => podReader.Read(pod, services ?? [])));
+            search.Agents.AddRange(pods.Select(pod => podReader.Read(pod, list.IfRead() ?? [])));
             failure ??= list.Failure;
         }
 
@@ -135,16 +127,10 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
     private async Task AddWorkloadsAsync(
         Dictionary<WorkloadId, ObservedComponent> components,
         string kind,
-        Result<JsonElement[]> list,
-        CancellationToken cancellationToken
+        Result<JsonElement[]> list
     )
     {
-        if (!list.TryGet(out JsonElement[]? workloads, out _))
-        {
-            return;
-        }
-
-        foreach (JsonElement workload in workloads)
+        foreach (JsonElement workload in list.IfRead() ?? [])
         {
             var id = new WorkloadId(kind, workload.Namespace(), workload.Name());
             ObservedComponent component = components.GetValueOrDefault(id)
@@ -158,9 +144,8 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
             // A DaemonSet reports a rejected Pod only in an Event.
             if (kind == "DaemonSet" && component.Pods.Count < replicas)
             {
-                IReadOnlyList<ObservedWarning>? events = await cluster.ReadOptionalAsync(
-                    token => explainer.ReadEventsAsync(id.Namespace, workload.Uid(), token),
-                    cancellationToken
+                IReadOnlyList<ObservedWarning>? events = await store.ReadOptionalAsync(token =>
+                    explainer.ReadEventsAsync(id.Namespace, workload.Uid(), token)
                 );
                 ObservedWarning? lastAttempt = events
                     ?.Where(static item => item.Reason is "FailedCreate" or "SuccessfulCreate")
@@ -176,8 +161,7 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
             components[id] = component with
             {
                 Replicas = replicas,
-                IsStoppedByAccident =
-                    replicas == 0 && !await IsStoppedOnPurposeAsync(kind, workload, cancellationToken),
+                IsStoppedByAccident = replicas == 0 && !await IsStoppedOnPurposeAsync(kind, workload),
                 CreationFailure = failure,
                 LastChange = hasListedPods ? workload.LastWriteTime() : null,
             };
@@ -185,20 +169,15 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
     }
 
     // The nodes decide the size of a DaemonSet. The tool that applies a Deployment owns its selector.
-    private async Task<bool> IsStoppedOnPurposeAsync(
-        string kind,
-        JsonElement workload,
-        CancellationToken cancellationToken
-    )
+    private async Task<bool> IsStoppedOnPurposeAsync(string kind, JsonElement workload)
     {
         if (kind == "DaemonSet")
         {
             return workload.Number("status", "observedGeneration") is null;
         }
 
-        IReadOnlyList<HelmRevision>? revisions = await cluster.ReadOptionalAsync(
-            token => HelmRevision.ListAsync(cluster, set.Workload, HelmRevision.Deployed, token),
-            cancellationToken
+        IReadOnlyList<HelmRevision>? revisions = await store.ReadOptionalAsync(token =>
+            HelmRevision.ListAsync(cluster, set.Workload, HelmRevision.Deployed, token)
         );
         if (revisions is [.., var deployed] && deployed.Find(kind, workload.Name()) is { } manifest)
         {
@@ -211,60 +190,29 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
         static bool Owns(JsonElement owner, string field) => owner.Find("fieldsV1", "f:spec", $"f:{field}") is not null;
     }
 
-    private Task<Result<JsonElement[]>> ListReleaseAsync(
-        KubernetesResource resource,
-        CancellationToken cancellationToken
-    ) =>
-        cluster.ReadEvidenceAsync<JsonElement[]>(
-            async token =>
-            {
-                if (detector.ReleaseSelector is not { } selector)
-                {
-                    return [];
-                }
-
-                IReadOnlyList<JsonElement> items = await store.ListObjectsAsync(
-                    resource,
-                    set.Workload.Namespace,
-                    selector,
-                    null,
-                    token
-                );
-                return [.. items.Where(detector.IsInRelease)];
-            },
-            cancellationToken
-        );
-
-    private async Task<Result<PodSearch>> SearchPodsAsync(CancellationToken cancellationToken)
+    private async Task<Result<JsonElement[]>> ListReleaseAsync(KubernetesResource kind)
     {
-        if (!Deep)
+        if (detector.ReleaseSelector is not { } selector)
         {
-            return await cluster.ReadEvidenceAsync(
-                token => ListPodsAsync(set.Workload.Namespace, token),
-                cancellationToken
-            );
+            return new(Array.Empty<JsonElement>());
         }
 
-        Result<PodSearch> search = await cluster.ReadEvidenceAsync(
-            token => ListPodsAsync(null, token),
-            cancellationToken,
-            DeepTimeout
-        );
-        return search.Failure is { IsDenied: true }
-            ? await cluster.ReadEvidenceAsync(
-                token => ListPodsAsync(set.Workload.Namespace, token),
-                cancellationToken,
-                DeepTimeout
-            )
+        var list = await store.ListAsync(kind, set.Workload.Namespace, selector, timeout: EvidenceStore.ShortTimeout);
+        return list.Select(items => items.Where(detector.IsInRelease).ToArray());
+    }
+
+    private async Task<Result<PodSearch>> SearchPodsAsync()
+    {
+        TimeSpan timeout = Deep ? DeepTimeout : EvidenceStore.ShortTimeout;
+        Result<PodSearch>? search = Deep ? await store.TryAsync(token => ListPodsAsync(null, token), timeout) : null;
+        return search is null or { Failure.IsDenied: true }
+            ? await store.TryAsync(token => ListPodsAsync(set.Workload.Namespace, token), timeout)
             : search;
     }
 
-    private async Task<PodSearch?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
+    private async Task<PodSearch> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
     {
-        var agents = new List<ComponentPod>();
-        var applications = new List<JsonElement>();
-        var waitingNamespaces = new SortedSet<string>(StringComparer.Ordinal);
-        int podCount = 0;
+        var search = new PodSearch([], [], new(StringComparer.Ordinal), namespaceName);
 
         // Injected Pods have no agent of their own. They are large, and the check Mesh already reads them.
         await cluster.Api.ForEachAsync(
@@ -277,11 +225,11 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
             cancellationToken,
             onlyFirstPage: !Deep
         );
-        return new PodSearch(agents, applications, waitingNamespaces, namespaceName, podCount);
+        return search;
 
         void Add(JsonElement pod)
         {
-            podCount++;
+            search.PodCount++;
             if (pod.Text("status", "phase") is "Succeeded" or "Failed" || detector.IsInRelease(pod))
             {
                 return;
@@ -292,17 +240,17 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
                 ComponentPod agent = podReader.Read(pod);
                 if (podReader.NeedsServices(pod, agent.State))
                 {
-                    applications.Add(pod.Clone());
+                    search.FaultySharedPods.Add(pod.Clone());
                 }
                 else
                 {
-                    agents.Add(agent);
+                    search.Agents.Add(agent);
                 }
             }
 
             if (pod.Text("metadata", "annotations", "consul.hashicorp.com/connect-inject") == "true")
             {
-                waitingNamespaces.Add(pod.Namespace());
+                search.WaitingNamespaces.Add(pod.Namespace());
             }
         }
     }
@@ -315,7 +263,9 @@ internal sealed class ComponentReader(EvidenceStore store, PetSetObservation set
         List<ComponentPod> Agents,
         List<JsonElement> FaultySharedPods,
         SortedSet<string> WaitingNamespaces,
-        string? Namespace,
-        int PodCount
-    );
+        string? Namespace
+    )
+    {
+        public int PodCount { get; set; }
+    }
 }

@@ -8,11 +8,7 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>Sends a Pod that asks for a sidecar as a dry run, which stores nothing in Kubernetes.</summary>
-internal sealed partial class InjectionProbe(
-    ClusterConnection cluster,
-    ObservedWorkload set,
-    ObservedComponent injector
-)
+internal sealed partial class InjectionProbe(EvidenceStore store, ObservedWorkload set, ObservedComponent injector)
 {
     private const int MaxWaitingNamespaces = 5;
 
@@ -23,26 +19,18 @@ internal sealed partial class InjectionProbe(
     /// Where to look for injected Pods, which show that the injector serves their namespace. Null for all namespaces.
     /// </param>
     /// <param name="waitingNamespaces">Where a Pod asks for a sidecar, and has none.</param>
-    public async Task<Result<InjectionResult>> RunAsync(
-        string? searchNamespace,
-        IEnumerable<string> waitingNamespaces,
-        CancellationToken cancellationToken
-    )
+    public async Task<Result<InjectionResult>> RunAsync(string? searchNamespace, IEnumerable<string> waitingNamespaces)
     {
         // With Consul Enterprise, the injector would create a namespace in Consul that no Pod uses.
         Result<InjectionResult>? first = injector.InjectorSettings is { CreatesNamespaces: true }
             ? null
-            : await SendAsync(set.Namespace, cancellationToken);
+            : await SendAsync(set.Namespace);
         if (first is not null && first.Shows(IsConclusive))
         {
             return first;
         }
 
-        Result<HashSet<string>> search = await cluster.ReadEvidenceAsync(
-            token => ListMeshNamespacesAsync(searchNamespace, token),
-            cancellationToken,
-            Timeout
-        );
+        var search = await store.TryAsync(token => ListMeshNamespacesAsync(searchNamespace, token), Timeout);
         if (!search.TryGet(out HashSet<string>? meshNamespaces, out ObservedFailure? failure))
         {
             return new(failure);
@@ -51,7 +39,7 @@ internal sealed partial class InjectionProbe(
         string? namespaceName = meshNamespaces.Contains(set.Namespace)
             ? set.Namespace
             : meshNamespaces.Min(StringComparer.Ordinal);
-        namespaceName ??= await FindSelectedAsync(waitingNamespaces, cancellationToken);
+        namespaceName ??= await FindSelectedAsync(waitingNamespaces);
         if (namespaceName is null)
         {
             string message = $"No Pod shows which namespaces {injector.Id.Name} serves.";
@@ -59,90 +47,62 @@ internal sealed partial class InjectionProbe(
         }
 
         Result<InjectionResult> dryRun =
-            first is not null && namespaceName == set.Namespace
-                ? first
-                : await SendAsync(namespaceName, cancellationToken);
-        return dryRun.TryGet(out InjectionResult? result, out _) && !IsConclusive(result)
-            ? new(result with { Scope = await ReadScopeAsync(namespaceName, cancellationToken) })
+            first is not null && namespaceName == set.Namespace ? first : await SendAsync(namespaceName);
+        return dryRun.IfRead() is { } result && !IsConclusive(result)
+            ? new(result with { Scope = await ReadScopeAsync(namespaceName) })
             : dryRun;
     }
 
     private static bool IsConclusive(InjectionResult result) => result.HasSidecar || result.WebhookError is not null;
 
-    private async Task<string?> FindSelectedAsync(IEnumerable<string> namespaces, CancellationToken cancellationToken)
+    private async Task<string?> FindSelectedAsync(IEnumerable<string> namespaces)
     {
-        InjectionScope[] scopes = await Task.WhenAll(
-            namespaces.Take(MaxWaitingNamespaces).Select(name => ReadScopeAsync(name, cancellationToken))
-        );
+        InjectionScope[] scopes = await Task.WhenAll(namespaces.Take(MaxWaitingNamespaces).Select(ReadScopeAsync));
         return scopes.FirstOrDefault(static scope => scope.IsSelected)?.Namespace;
     }
 
-    private async Task<InjectionScope> ReadScopeAsync(string namespaceName, CancellationToken cancellationToken)
+    private async Task<InjectionScope> ReadScopeAsync(string namespaceName)
     {
-        WebhookMatch? webhook = await new WebhookReader(cluster, set).ReadAsync(
+        var reader = new WebhookReader(store.Cluster, set);
+        WebhookMatch? webhook = await reader.ReadAsync(
             namespaceName,
             new Dictionary<string, string>(),
-            cancellationToken
+            store.StopToken
         );
         return new InjectionScope(namespaceName, injector.InjectorSettings, webhook);
     }
 
-    private async Task<HashSet<string>?> ListMeshNamespacesAsync(
-        string? namespaceName,
-        CancellationToken cancellationToken
-    )
+    private async Task<HashSet<string>> ListMeshNamespacesAsync(string? namespaceName, CancellationToken token)
     {
-        var namespaces = new HashSet<string>();
-        var detector = new ComponentDetector(set);
-        await cluster.Api.ForEachAsync(
+        IReadOnlyList<JsonElement> pods = await store.Cluster.Api.ListAsync(
             KubernetesResource.Pods,
             namespaceName,
             $"{MeshPodReader.InjectedLabel}=injected",
             "status.phase!=Succeeded,status.phase!=Failed",
+            token,
             onlyMetadata: true,
-            Add,
-            cancellationToken,
             onlyFirstPage: true
         );
-        return namespaces;
-
-        void Add(JsonElement pod)
-        {
-            if (!detector.IsInRelease(pod))
-            {
-                namespaces.Add(pod.Namespace());
-            }
-        }
+        var detector = new ComponentDetector(set);
+        return [.. pods.Where(pod => !detector.IsInRelease(pod)).Select(KubernetesJson.Namespace)];
     }
 
-    private Task<Result<InjectionResult>> SendAsync(string namespaceName, CancellationToken cancellationToken) =>
-        cluster.ReadEvidenceAsync(token => DryRunAsync(namespaceName, token), cancellationToken, Timeout);
+    private Task<Result<InjectionResult>> SendAsync(string namespaceName) =>
+        store.Cluster.ReadEvidenceAsync(token => DryRunAsync(namespaceName, token), store.StopToken, Timeout);
 
-    private async Task<InjectionResult?> DryRunAsync(string namespaceName, CancellationToken cancellationToken)
+    private async Task<InjectionResult?> DryRunAsync(string namespaceName, CancellationToken token)
     {
         try
         {
-            if (
-                await cluster.Api.DryRunCreateAsync(
-                    KubernetesResource.Pods,
-                    CreatePod(namespaceName),
-                    cancellationToken
-                )
-                is not { } pod
-            )
-            {
-                return null;
-            }
-
-            return new InjectionResult(namespaceName, pod.Annotations().ContainsKey(MeshPodReader.InjectedLabel));
+            JsonObject manifest = CreatePod(namespaceName);
+            return await store.Cluster.Api.DryRunCreateAsync(KubernetesResource.Pods, manifest, token) is { } pod
+                ? new InjectionResult(namespaceName, pod.Annotations().ContainsKey(MeshPodReader.InjectedLabel))
+                : null;
         }
-        catch (ConsulPetsException exception) when (WebhookErrorPattern().IsMatch(exception.Message))
+        catch (ConsulPetsException exception)
+            when (WebhookErrorPattern().Match(exception.Message) is { Success: true } error)
         {
-            return new InjectionResult(
-                namespaceName,
-                HasSidecar: false,
-                WebhookErrorPattern().Match(exception.Message).Value
-            );
+            return new InjectionResult(namespaceName, HasSidecar: false, error.Value);
         }
     }
 

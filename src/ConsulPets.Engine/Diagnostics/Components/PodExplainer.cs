@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 
@@ -16,16 +14,15 @@ internal sealed class PodExplainer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        var events = cluster.ReadOptionalAsync<IReadOnlyList<ObservedWarning>>(
-            async token => await ReadEventsAsync(pod.Namespace, pod.Uid, token),
+        var events = cluster.ReadOptionalAsync(
+            token => ReadEventsAsync(pod.Namespace, pod.Uid, token),
             cancellationToken
         );
         Result<IReadOnlyList<LogLine>> log = await cluster.ReadEvidenceAsync<IReadOnlyList<LogLine>>(
             async token => LogTail.Parse((await ReadLogAsync(pod, window: null, token)).Entries),
             cancellationToken
         );
-        log.TryGet(out IReadOnlyList<LogLine>? lines, out _);
-        var explanation = PodExplanation.Create(pod, await events ?? [], lines ?? [], set);
+        var explanation = PodExplanation.Create(pod, await events ?? [], log.IfRead() ?? [], set);
         return explanation with { IsLogUnreachable = log.Failure is { IsDenied: false } };
     }
 
@@ -52,18 +49,24 @@ internal sealed class PodExplainer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
-            KubernetesResource.Events,
-            namespaceName,
-            null,
-            $"involvedObject.uid={uid}",
-            cancellationToken
-        );
-        ObservedWarning[] events = [.. items.Select(ParseEvent).OrderByDescending(static item => item.LastTime)];
-        IEnumerable<ObservedWarning> warnings = events.Where(static item => !item.IsNormal);
-        IEnumerable<ObservedWarning> normalEvents = events.Where(static item => item.IsNormal);
-        return [.. warnings, .. normalEvents];
+        IReadOnlyList<JsonElement> items = await ListEventsAsync(namespaceName, uid, cancellationToken);
+        return
+        [
+            .. items
+                .Select(ParseEvent)
+                .OrderBy(static item => item.IsNormal)
+                .ThenByDescending(static item => item.LastTime),
+        ];
     }
+
+    public Task<IReadOnlyList<JsonElement>> ListEventsAsync(
+        string namespaceName,
+        string uid,
+        CancellationToken token
+    ) => cluster.Api.ListAsync(KubernetesResource.Events, namespaceName, null, $"involvedObject.uid={uid}", token);
+
+    public static DateTimeOffset? GetLastTime(JsonElement item) =>
+        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created();
 
     private static ObservedWarning ParseEvent(JsonElement item) =>
         new(
@@ -74,59 +77,17 @@ internal sealed class PodExplainer(ClusterConnection cluster)
         )
         {
             FirstTime = item.Time("firstTimestamp") ?? item.Created(),
-            LastTime = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created(),
+            LastTime = GetLastTime(item),
         };
 
     // The limit of bytes cuts off the newest lines, so a log with long lines is read again with fewer of them.
     private async Task<LogEnd> ReadLogAsync(PodState pod, TimeSpan? window, CancellationToken cancellationToken)
     {
-        int maxLines = RepeatedLine.MaxLines;
-        List<string> lines = await ReadLinesAsync(pod, window, maxLines, cancellationToken);
-        int bytes = lines.Sum(static line => Encoding.UTF8.GetByteCount(line) + 1);
-        if (bytes >= MaxBytes * 0.9)
-        {
-            maxLines = Math.Max(1, lines.Count / 4);
-            lines = await ReadLinesAsync(pod, window, maxLines, cancellationToken);
-        }
+        var request = new LogRequest(pod.Namespace, pod.Name, pod.Container, pod.HasRestarted, Since: window);
+        LogEnd log = await ReadAsync(RepeatedLine.MaxLines);
+        return log.Bytes >= MaxBytes * 0.9 ? await ReadAsync(Math.Max(1, log.LineCount / 4)) : log;
 
-        var entries = new List<(DateTimeOffset, string)>();
-        foreach (string line in lines)
-        {
-            if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.ParseTime(timestamp) is { } time)
-            {
-                entries.Add((time, text));
-            }
-        }
-
-        return new LogEnd(entries, IsCut: lines.Count >= maxLines);
+        Task<LogEnd> ReadAsync(int maxLines) =>
+            LogEnd.ReadAsync(cluster.Api, request with { MaxLines = maxLines, MaxBytes = MaxBytes }, cancellationToken);
     }
-
-    // For a container that waits for its next start, the node returns the run that has ended.
-    private async Task<List<string>> ReadLinesAsync(
-        PodState pod,
-        TimeSpan? window,
-        int maxLines,
-        CancellationToken cancellationToken
-    )
-    {
-        (string, string?)[] options =
-        [
-            ("container", pod.Container),
-            ("previous", pod.HasRestarted ? "true" : null),
-            ("timestamps", "true"),
-            ("sinceSeconds", window?.TotalSeconds.ToString(CultureInfo.InvariantCulture)),
-            ("tailLines", maxLines.ToString(CultureInfo.InvariantCulture)),
-            ("limitBytes", MaxBytes.ToString(CultureInfo.InvariantCulture)),
-        ];
-        var lines = new List<string>();
-        await foreach (string line in cluster.Api.ReadLogAsync(pod.Namespace, pod.Name, options, cancellationToken))
-        {
-            lines.Add(line);
-        }
-
-        return lines;
-    }
-
-    /// <param name="IsCut">Whether the limit of lines has left out older ones.</param>
-    private sealed record LogEnd(List<(DateTimeOffset Time, string Text)> Entries, bool IsCut);
 }

@@ -16,10 +16,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
         ContainerCrash? crash = FindCrash(pod);
         container ??= unreadyContainer ?? crash?.Container;
         container ??= pod.Items("spec", "containers").FirstOrDefault().Text("name");
-        ContainerStatus containerStatus = statuses.FirstOrDefault(
-            status => status.Name == container,
-            ContainerStatus.Missing
-        );
+        ContainerStatus containerStatus = ContainerStatus.Read(pod, container);
         JsonElement ready = pod.Condition("Ready");
         bool isReady = ready.Text("status") == "True";
         MemoryKill[] kills = [.. statuses.Select(status => FindKill(pod, status)).OfType<MemoryKill>()];
@@ -95,10 +92,7 @@ internal sealed class PodStateReader(DateTimeOffset now)
             return null;
         }
 
-        JsonElement container = pod.Items("spec", "containers")
-            .Concat(pod.Items("spec", "initContainers"))
-            .FirstOrDefault(item => item.Text("name") == status.Name);
-        long? limit = Quantity.ParseBytes(container.TextOrNull("resources", "limits", "memory"));
+        long? limit = Quantity.ParseBytes(pod.Container(status.Name).TextOrNull("resources", "limits", "memory"));
         return new MemoryKill(status.Name, limit, isCurrent);
     }
 

@@ -125,6 +125,10 @@ internal sealed class EvidenceStore(
     public Task<Result<T>> TryAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan? timeout = null)
         where T : class => RunAsync<T>(async token => await read(token), timeout);
 
+    /// <summary>Returns the value of a read that is not worth waiting for, or the default after a failure.</summary>
+    public Task<T?> ReadOptionalAsync<T>(Func<CancellationToken, Task<T>> read) =>
+        cluster.ReadOptionalAsync(read, cancellationToken);
+
     /// <summary>Returns the value of a read that starts once for equal IDs.</summary>
     /// <param name="token">Ends only the wait of this caller, because another one can have more time.</param>
     public Task<T> ShareAsync<T>(object id, Func<CancellationToken, Task<T>> read, CancellationToken token)
@@ -170,8 +174,23 @@ internal sealed class EvidenceStore(
         KubernetesResource kind,
         string? namespaceName,
         string? labels = null,
-        string? fields = null
-    ) => TryAsync(token => ListObjectsAsync(kind, namespaceName, labels, fields, token));
+        string? fields = null,
+        TimeSpan? timeout = null
+    ) => TryAsync(token => ListObjectsAsync(kind, namespaceName, labels, fields, token), timeout);
+
+    /// <summary>Returns the objects with a name. This needs only the permission to list them.</summary>
+    public Task<Result<IReadOnlyList<JsonElement>>> ListNamedAsync(
+        KubernetesResource kind,
+        string? namespaceName,
+        string name
+    ) => ListAsync(kind, namespaceName, fields: $"metadata.name={name}");
+
+    /// <summary>Returns a list that is not worth waiting for, or null after a failure.</summary>
+    public Task<IReadOnlyList<JsonElement>?> ListOptionalAsync(
+        KubernetesResource kind,
+        string? namespaceName,
+        string? labels = null
+    ) => ReadOptionalAsync(token => ListObjectsAsync(kind, namespaceName, labels, null, token));
 
     /// <summary>Reads a part of a page. After a failure, it records the part as unread, and returns false.</summary>
     public async Task<bool> TryPartAsync(string part, Func<CancellationToken, Task> read, TimeSpan? timeout = null)

@@ -77,7 +77,7 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         );
         store.Add(Settings, FindSettingsChangeAsync);
         store.AddComposite(Controller, FindControllerAsync);
-        store.AddComposite(Components, token => new ComponentReader(store, set) { Deep = isDeep }.ReadAsync(token));
+        store.AddComposite(Components, _ => new ComponentReader(store, set) { Deep = isDeep }.ReadAsync());
         store.Add(
             Resources,
             token => ListResourcesAsync(store, token),
@@ -104,9 +104,9 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
         store.AddComposite(Throttling, _ => capacity.MeasureThrottlingAsync(store));
         store.AddComposite(Serving, new ServingSurvey(store, set).ReadAsync);
         store.AddComposite(Loads, capacity.ReadLoadsAsync);
-        store.AddComposite(LaterLoads, activity.ReadLaterLoadsAsync);
+        store.AddComposite(LaterLoads, _ => activity.ReadLaterLoadsAsync());
         store.AddComposite(ElectionLogs, activity.ReadElectionLogsAsync);
-        store.AddComposite(Peerings, activity.ReadPeeringsAsync);
+        store.AddComposite(Peerings, _ => activity.ReadPeeringsAsync());
         store.AddComposite(DeadGateways, activity.FindDeadGatewaysAsync);
         store.AddComposite(MeshCA, capacity.ReadMeshCAAsync);
     }
@@ -156,7 +156,7 @@ internal sealed class SetReaders(EvidenceStore store, PetSetObservation set)
             return new([]);
         }
 
-        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(resource, workload.Namespace, null, null, token);
+        var items = await store.ListObjectsAsync(resource, workload.Namespace, null, null, token);
         ObservedBudget[] budgets = [.. items.Select(budget => PlacementReader.ParseBudget(budget, resource.Version))];
         return new ObservedBudgets(budgets, AreBeta: resource.Version == "v1beta1");
     }

@@ -23,16 +23,13 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
         store.AddComposite(Data, token => new DataSurveyor(cluster, set).SurveyAsync(token), ReadCost.Large);
         store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
         store.AddComposite(SetEvidence.Mesh, FindMeshFaultsAsync, ReadCost.Large);
-        store.AddComposite(LastWritten, ReadLastWriteAsync, ReadCost.Large);
+        store.AddComposite(LastWritten, _ => new LastWriteReader(store, set).ReadAsync(), ReadCost.Large);
         store.AddComposite(WriteProbes, token => new WriteProbe(cluster, set).RunAsync(token), ReadCost.Test);
         store.AddComposite(Signing, ProbeSigningAsync, ReadCost.Test);
     }
 
     private Task<MeshFaults> FindMeshFaultsAsync(CancellationToken cancellationToken) =>
         new MeshChecker(cluster).FindFaultsAsync(set, cancellationToken);
-
-    private async Task<string?> ReadLastWriteAsync(CancellationToken cancellationToken) =>
-        await new LastWriteReader(cluster, set).ReadAsync((await store.GetAsync(Loads)).Items, cancellationToken);
 
     private async Task<SigningTrial?> ProbeSigningAsync(CancellationToken cancellationToken) =>
         await new SigningProbe(cluster, set).RunAsync(await store.ReadAsync(MeshCA), cancellationToken);
@@ -42,10 +39,10 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
         ReadAhead.DiscardPrefetchedResponses();
         TemplateSources template = await SetReaders.ReadSourcesAsync(store, set, cancellationToken);
         ObservedStart start = StartReader.Read(set, template);
-        var probe = new ColdStartProbe(cluster, set, template.Workload);
+        var probe = new ColdStartProbe(store, set, template.Workload);
         try
         {
-            return start with { Trial = await probe.RunAsync(start, cancellationToken) };
+            return start with { Trial = await probe.RunAsync(start) };
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesRequestFailed)
         {

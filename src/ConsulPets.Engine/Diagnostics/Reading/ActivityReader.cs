@@ -18,7 +18,7 @@ internal sealed class ActivityReader(EvidenceStore store, PetSetObservation set)
 
     private readonly ClusterConnection cluster = store.Cluster;
 
-    public async Task<ServerResults<ObservedLoad>?> ReadLaterLoadsAsync(CancellationToken cancellationToken)
+    public async Task<ServerResults<ObservedLoad>?> ReadLaterLoadsAsync()
     {
         ServerResults<ObservedLoad> loads = await store.GetAsync(SetEvidence.Loads);
         if (!WritesCheck.NeedsSecondMeasurement(loads.Items))
@@ -26,11 +26,11 @@ internal sealed class ActivityReader(EvidenceStore store, PetSetObservation set)
             return null;
         }
 
-        await WaitAsync("measuring the writes again", cancellationToken);
-        return await new CapacityReader(cluster, set).ReadLoadsAsync(cancellationToken);
+        await WaitAsync("measuring the writes again");
+        return await new CapacityReader(cluster, set).ReadLoadsAsync(store.StopToken);
     }
 
-    public async Task<Result<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
+    public async Task<Result<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync()
     {
         Result<IReadOnlyList<ObservedPeering>> peerings = PeeringsCheck.CanBeRead(set)
             ? await store.TryAsync(ListPeeringsAsync, ReadTimeout)
@@ -40,15 +40,15 @@ internal sealed class ActivityReader(EvidenceStore store, PetSetObservation set)
             return peerings;
         }
 
-        await WaitAsync("checking the peerings again", cancellationToken);
+        await WaitAsync("checking the peerings again");
         return await store.TryAsync(ListPeeringsAsync, ReadTimeout);
     }
 
-    private Task WaitAsync(string reason, CancellationToken cancellationToken)
+    private Task WaitAsync(string reason)
     {
         ReadAhead.DiscardPrefetchedResponses();
         cluster.OnWaiting?.Invoke(reason);
-        return Task.Delay(Interval, cluster.Clock, cancellationToken);
+        return Task.Delay(Interval, cluster.Clock, store.StopToken);
     }
 
     private bool HasLostPeer(Result<IReadOnlyList<ObservedPeering>> result) =>

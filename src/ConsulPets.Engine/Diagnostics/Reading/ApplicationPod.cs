@@ -1,7 +1,9 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
+using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
@@ -12,14 +14,11 @@ internal static class ApplicationPod
 {
     private const string Folder = "/consul/applications";
 
-    /// <param name="hasAssignedUser">Whether the cluster assigns a user to each Pod.</param>
-    public static JsonObject Build(
-        PetSetObservation set,
-        string name,
-        JsonElement template,
-        IReadOnlyList<ClientEndpoint> ports,
-        bool hasAssignedUser
-    )
+    /// <summary>Returns a random name, because a check takes no Lease and can run twice at the same time.</summary>
+    public static string CreateName(ObservedWorkload workload, string purpose) =>
+        $"{workload.Name}-{purpose}-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
+
+    public static JsonObject Build(PetSetObservation set, JsonElement template, IReadOnlyList<ClientEndpoint> ports)
     {
         ObservedWorkload workload = set.Workload;
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
@@ -30,7 +29,7 @@ internal static class ApplicationPod
                 )
         );
         JsonObject pod = HelperPod.BuildForCommand(
-            name,
+            CreateName(workload, "app"),
             workload.Namespace,
             HelperPod.CreateOwnerReference(workload),
             template,
@@ -46,15 +45,15 @@ internal static class ApplicationPod
             HelperPod.CreateVariable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
             ca is null ? HelperPod.CreateVariable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
         );
-
-        Restrict(pod, template, hasAssignedUser);
         return pod;
     }
 
-    /// <summary>Makes a Pod meet the Pod Security Standard "restricted", also if the servers do not.</summary>
+    /// <summary>Makes a Pod meet the Pod Security Standard "restricted", even if servers do not, and runs it.</summary>
     /// <param name="template">The Pod or the template whose user and groups the namespace accepts.</param>
-    public static void Restrict(JsonObject pod, JsonElement template, bool hasAssignedUser)
+    public static async Task<TemporaryPodResult> RunAsync(EvidenceStore store, JsonObject pod, JsonElement template)
     {
+        string namespaceName = (string)pod["metadata"]!["namespace"]!;
+        bool hasAssignedUser = await UserRange.IsAssignedAsync(store.Cluster, namespaceName, store.StopToken);
         JsonElement mainContainer = ConsulContainer.Find(template.GetProperty("spec"));
         pod["spec"]!["containers"]![0]!["securityContext"] = new JsonObject
         {
@@ -80,6 +79,7 @@ internal static class ApplicationPod
         context["runAsNonRoot"] = true;
         context["seccompProfile"] = new JsonObject { ["type"] = "RuntimeDefault" };
         pod["spec"]!["securityContext"] = context;
+        return await new TemporaryPod(store.Cluster).RunAsync(pod, store.StopToken);
     }
 
     /// <summary>Lets a Pod resolve names as another Pod or a template does.</summary>
@@ -97,20 +97,22 @@ internal static class ApplicationPod
         }
     }
 
+    /// <summary>Returns the words of the line that starts with an index. Empty if a script has printed none.</summary>
+    public static string[] FindLine(string output, int index) =>
+        output
+            .Split('\n')
+            .Select(static line => line.TrimEnd().Split(' '))
+            .FirstOrDefault(words => words[0] == index.ToString(CultureInfo.InvariantCulture), []);
+
     /// <summary>Returns the result for each Service port. Null if the output of the Pod lacks one.</summary>
     public static IReadOnlyList<EndpointResult>? ParseResults(string output, IReadOnlyList<ClientEndpoint> ports)
     {
-        ILookup<string, string[]> lines = output
-            .Split('\n')
-            .Select(static line => line.TrimEnd().Split(' '))
-            .ToLookup(static words => words[0]);
         var results = new List<EndpointResult>();
         foreach (ClientEndpoint port in ports)
         {
             // A line has the index of the port, the result of checking the certificate's name, and the response.
-            string index = results.Count.ToString(CultureInfo.InvariantCulture);
-            string[]? words = lines[index].FirstOrDefault();
-            if (words is null || words.Length < 3)
+            string[] words = FindLine(output, results.Count);
+            if (words.Length < 3)
             {
                 return null;
             }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
@@ -9,7 +8,6 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Finds the Services that applications use, and tries them with an <see cref="ApplicationPod"/>.</summary>
 internal sealed class ApplicationProbe(EvidenceStore store, PetSetObservation set)
 {
-    private readonly ClusterConnection cluster = store.Cluster;
     private readonly ObservedWorkload workload = set.Workload;
 
     public Task<Result<ObservedApplications>> RunAsync(CancellationToken cancellationToken) =>
@@ -19,30 +17,23 @@ internal sealed class ApplicationProbe(EvidenceStore store, PetSetObservation se
 
     private async Task<ObservedApplications> ProbeAsync(CancellationToken cancellationToken)
     {
-        JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
+        JsonElement template = (await store.GetWorkloadAsync(workload, cancellationToken)).Template();
         string[] expectedNames = GetExpectedServiceNames();
         IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(store, workload, cancellationToken);
         var applications = new ObservedApplications(services) { PublishedService = expectedNames.FirstOrDefault() };
 
         // Applications of a set from this module use only the client Service, and not the headless one.
-        ListedService[] clientServices =
-        [
-            .. applications.Services.Where(service =>
-                !(ExpectedObjects.IsFromParameters(workload) && service.Name == workload.Name)
-            ),
-        ];
+        string? headlessName = ExpectedObjects.IsFromParameters(workload) ? workload.Name : null;
+        ListedService[] clientServices = [.. services.Where(service => service.Name != headlessName)];
         IReadOnlyList<ClientEndpoint> ports = ClientEndpoints.Find(set, clientServices, expectedNames);
         if (ports.Count == 0)
         {
             return applications;
         }
 
-        // The check takes no Lease, so its Pod needs a name of its own.
-        cluster.OnWaiting?.Invoke("connecting as an application");
-        string name = $"{workload.Name}-app-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
-        bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, workload.Namespace, cancellationToken);
-        JsonObject pod = ApplicationPod.Build(set, name, template, ports, hasAssignedUser);
-        TemporaryPodResult result = await new TemporaryPod(cluster).RunAsync(pod, cancellationToken);
+        store.Cluster.OnWaiting?.Invoke("connecting as an application");
+        JsonObject pod = ApplicationPod.Build(set, template, ports);
+        TemporaryPodResult result = await ApplicationPod.RunAsync(store, pod, template);
         IReadOnlyList<EndpointResult>? results = result.ExitCode is 0
             ? ApplicationPod.ParseResults(result.Output, ports)
             : null;
@@ -57,9 +48,7 @@ internal sealed class ApplicationProbe(EvidenceStore store, PetSetObservation se
         bool isBlocked = results.Any(static portResult =>
             portResult.Outcome is EndpointOutcome.NotResolved or EndpointOutcome.NotConnected
         );
-        JsonElement[] policies = isBlocked
-            ? await ServiceLister.FindPoliciesAsync(cluster, workload, cancellationToken)
-            : [];
+        JsonElement[] policies = isBlocked ? await ServiceLister.FindPoliciesAsync(store, workload) : [];
         return applications with { Results = results, Policies = [.. policies.Select(static policy => policy.Name())] };
     }
 

@@ -97,9 +97,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private bool CanBeThrottled(ObservedPod pod, IReadOnlyList<ContainerUsage> usages)
     {
         ContainerUsage? podUsage = usages.FirstOrDefault(usage => usage.Pod == pod);
-        ObservedThrottling? counters = podUsage
-            ?.Counters.DefaultIfEmpty(new ObservedThrottling(pod.Name, 0, 0))
-            .First();
+        ObservedThrottling? counters = podUsage?.Counters.FirstOrDefault(new ObservedThrottling(pod.Name, 0, 0));
         return LimitRules.CanBeThrottled(new Clues(set, new Evidence()), pod, counters);
     }
 
@@ -187,9 +185,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private async Task<ObservedThrottling?> MeasureAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         const string MeasurementScript = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
-        string output = await cluster
-            .CreatePodCommand(set.Workload, pod)
-            .ReadAsync(["sh", "-c", MeasurementScript], cancellationToken);
+        PodCommand command = cluster.CreatePodCommand(set.Workload, pod);
+        string output = await command.ReadAsync(["sh", "-c", MeasurementScript], cancellationToken);
         return new ContainerUsage(pod, output).Counters is [var first, var second]
             ? new ObservedThrottling(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)
             : null;

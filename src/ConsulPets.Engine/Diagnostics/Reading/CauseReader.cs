@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ConsulPets.Diagnostics;
 using ConsulPets.Engine.Security;
 
@@ -75,14 +74,12 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
         Task<ObservedWarning[]> warnings = ReadEachAsync(objectUids, ReadEventsAsync);
 
         Task<IReadOnlyList<ObservedNode>> podNodes = ReadNodesAsync(unreadyPods);
-        IEnumerable<(ObservedPod Pod, ObservedContainer Container)> logSources =
+        IEnumerable<(ObservedPod, ObservedContainer)> logSources =
             from pod in set.Pods
             from container in pod.Containers
             where ShouldReadLog(pod, container)
             select (pod, container);
-        Task<LogTail[]> logs = ReadEachAsync(logSources, (source, timeoutToken) =>
-            ReadLogAsync(source.Pod, source.Container, timeoutToken)
-        );
+        Task<LogTail[]> logs = ReadEachAsync(logSources, ReadLogAsync);
         Task<IReadOnlyList<ObservedCertificate>?> serverCertificates = store.FindAsync(SetEvidence.Certificates);
         await Task.WhenAll(warnings, podNodes, logs, serverCertificates);
         return evidence with
@@ -116,9 +113,7 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
     private async Task<Evidence> AddCapacityAsync(Evidence evidence)
     {
         Task<ObservedLimits?> limits = store.FindAsync(SetEvidence.Limits);
-        IReadOnlyList<JsonElement> storageClasses = await ReadOrEmptyAsync(timeoutToken =>
-            cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, timeoutToken)
-        );
+        var storageClasses = await store.ListOptionalAsync(KubernetesResource.StorageClasses, null) ?? [];
         return evidence with
         {
             Limits = await limits ?? new ObservedLimits(),
@@ -133,21 +128,19 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
 
     private async Task<Evidence> AddConfigurationAsync(PetSetObservation observation, Evidence evidence)
     {
-        Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation);
-        IEnumerable<ObservedPod> unreachablePods = new Clues(
-            observation,
-            new Evidence()
-        ).PersistentlyUnhealthyPods.Where(pod =>
+        ObservedPod[] unhealthyPods = [.. new Clues(observation, new Evidence()).PersistentlyUnhealthyPods];
+        Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation, unhealthyPods);
+        IEnumerable<ObservedPod> unreachablePods = unhealthyPods.Where(pod =>
             set.ConsulRefusal is null && observation.Servers.All(server => server.Pod != pod.Name)
         );
         Task<(string Pod, string Answer)[]> answers = ReadEachAsync(unreachablePods, QueryInsidePodAsync);
-        TemplateSources? template = await FindAsync(token => SetReaders.ReadSourcesAsync(store, set, token));
+        TemplateSources? template = await store.ReadOptionalAsync(token =>
+            SetReaders.ReadSourcesAsync(store, set, token)
+        );
         return evidence with
         {
             Start = template is null ? null : StartReader.Read(observation, template),
-            Changes = template is null
-                ? []
-                : await new ChangeReader(cluster, observation, template).ReadAsync(store.StopToken),
+            Changes = template is null ? [] : await new ChangeReader(store, observation, template).ReadAsync(),
             GossipKeys = await keys,
             LocalApiResponses = (await answers).ToDictionary(),
         };
@@ -171,14 +164,12 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
     }
 
     // While a key is being enforced, servers with and without one work together.
-    private async Task<Dictionary<string, string>> DescribeGossipKeysAsync(PetSetObservation observation)
+    private async Task<Dictionary<string, string>> DescribeGossipKeysAsync(
+        PetSetObservation observation,
+        ObservedPod[] unhealthyPods
+    )
     {
-        if (
-            workload.Protection is not null
-            || !new Clues(observation, new()).PersistentlyUnhealthyPods.Any(pod =>
-                Causes.HasNotJoined(observation, pod)
-            )
-        )
+        if (workload.Protection is not null || !unhealthyPods.Any(pod => Causes.HasNotJoined(observation, pod)))
         {
             return [];
         }
@@ -209,63 +200,41 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
             }
 
             ConsulClient agent = cluster.Agent(workload, set.Pods.First(pod => pod.Name == server.Pod));
-            return
-            [
-                .. (await GossipKeyReader.ReadPoolsAsync(agent, cancellationToken)).SelectMany(static pool =>
-                    pool.Keys.Keys
-                ),
-            ];
+            var pools = await GossipKeyReader.ReadPoolsAsync(agent, cancellationToken);
+            return [.. pools.SelectMany(static pool => pool.Keys.Keys)];
         }
     }
 
     private async Task<IReadOnlyList<LogTail>> ReadLogAsync(
-        ObservedPod pod,
-        ObservedContainer container,
+        (ObservedPod, ObservedContainer) source,
         CancellationToken cancellationToken
     )
     {
-        // For a container that waits for its next start, the node returns the run that has ended.
-        (string, string?) runOption = default;
-        if (container.Running)
+        (ObservedPod pod, ObservedContainer container) = source;
+        var wholeLog = new LogRequest(workload.Namespace, pod.Name, container.Name);
+        bool isFailing = pod.IsFailing(container, set.ObservedAt);
+        LogRequest end = wholeLog with
         {
-            runOption = pod.IsFailing(container, set.ObservedAt)
-                ? ("previous", "true")
-                : ("sinceSeconds", FormattableString.Invariant($"{LogTail.RecentWindow.TotalSeconds}"));
-        }
+            Previous = container.Running && isFailing,
+            Since = container.Running && !isFailing ? LogTail.RecentWindow : null,
 
-        // After a fatal error, the stacks of all threads follow the reason.
-        string lineCount = pod.IsFailing(container, set.ObservedAt) ? "1500" : "400";
-        IReadOnlyList<LogLine> lastLines = await ReadAsync(
-            runOption,
-            ("tailLines", lineCount),
-            ("limitBytes", "1500000")
-        );
-        var log = new LogTail(pod.Name, container.Name, lastLines);
+            // After a fatal error, the stacks of all threads follow the reason.
+            MaxLines = isFailing ? 1500 : 400,
+            MaxBytes = 1_500_000,
+        };
+        var log = new LogTail(pod.Name, container.Name, await ReadAsync(end));
         bool isSilent = pod.Running && set is { Consul: null, ConsulRefusal: null };
         if (container.Name == pod.Container && (isSilent || Causes.HasNotJoined(set, pod)))
         {
-            log = log with { Start = await ReadAsync(("limitBytes", "16000")) };
+            log = log with { Start = await ReadAsync(wholeLog with { MaxBytes = 16_000 }) };
         }
 
         return [log];
 
-        async Task<IReadOnlyList<LogLine>> ReadAsync(params (string, string?)[] options)
+        async Task<IReadOnlyList<LogLine>> ReadAsync(LogRequest request)
         {
             var lines = new List<(DateTimeOffset, string)>();
-            var source = new LogSource(pod, container.Name);
-            await foreach (
-                (DateTimeOffset, string) line in LogStreams.ReadAsync(
-                    cluster.Api,
-                    workload.Namespace,
-                    source,
-                    options,
-                    cancellationToken
-                )
-            )
-            {
-                lines.Add(line);
-            }
-
+            await LogStreams.CopyAsync(cluster.Api, request, lines, cancellationToken);
             return LogTail.Parse(lines);
         }
     }
@@ -285,8 +254,5 @@ internal sealed class CauseReader(EvidenceStore store, PetSetObservation set)
     }
 
     private async Task<IReadOnlyList<T>> ReadOrEmptyAsync<T>(Func<CancellationToken, Task<IReadOnlyList<T>>> read) =>
-        await FindAsync(read) ?? [];
-
-    private async Task<T?> FindAsync<T>(Func<CancellationToken, Task<T>> read)
-        where T : class => (await store.TryAsync(read, EvidenceStore.ShortTimeout)).IfRead();
+        await store.ReadOptionalAsync(read) ?? [];
 }

@@ -10,15 +10,15 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>
 /// Reads when the objects of a set last changed, and who did it. The API server records both in <c>managedFields</c>.
 /// </summary>
-internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation set, TemplateSources sources)
+internal sealed class ChangeReader(EvidenceStore store, PetSetObservation set, TemplateSources sources)
 {
     private static readonly TimeSpan TimeTolerance = TimeSpan.FromSeconds(3);
     private readonly ObservedWorkload workload = set.Workload;
 
-    public async Task<IReadOnlyList<ObservedChange>> ReadAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedChange>> ReadAsync()
     {
-        Task<JsonElement[]> policies = ServiceLister.FindPoliciesAsync(cluster, workload, cancellationToken);
-        ObservedChange? templateChange = await cluster.ReadOptionalAsync(FindTemplateChangeAsync, cancellationToken);
+        Task<JsonElement[]> policies = ServiceLister.FindPoliciesAsync(store, workload);
+        ObservedChange? templateChange = await store.ReadOptionalAsync(FindTemplateChangeAsync);
         var references = new TemplateReferences(sources.Workload);
         IEnumerable<ObservedChange?> objectChanges =
         [
@@ -40,30 +40,27 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
                 )
                 .Concat(templateChange is null ? [] : [templateChange]),
         ];
-        return changes.Any(static change => change.IsByHelm)
-            ? await AddHelmValuesAsync(changes, cancellationToken)
-            : changes;
+        return changes.Any(static change => change.IsByHelm) ? await AddHelmValuesAsync(changes) : changes;
     }
 
     // A client that only removes fields leaves no entry, and an entry does not show which of its fields has changed.
     private static ObservedChange? FindLastChange(string kind, JsonElement item, string field)
     {
-        JsonElement lastWrite = item.Items("metadata", "managedFields")
-            .Where(entry => entry.Find("fieldsV1", field) is not null)
-            .OrderBy(GetWriteTime)
-            .LastOrDefault();
+        JsonElement lastWrite = ListWrites(item, field).LastOrDefault();
         DateTimeOffset? time = GetWriteTime(lastWrite) ?? item.Created();
         return time is null ? null : new ObservedChange(kind, item.Name(), time.Value, lastWrite.TextOrNull("manager"));
     }
+
+    private static IEnumerable<JsonElement> ListWrites(JsonElement item, params string[] field) =>
+        item.Items("metadata", "managedFields")
+            .Where(entry => entry.Find(["fieldsV1", .. field]) is not null)
+            .OrderBy(GetWriteTime);
 
     private static DateTimeOffset? GetWriteTime(JsonElement entry) => entry.Time("time");
 
     private async Task<ObservedChange?> FindTemplateChangeAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(cluster, workload).ListAsync(
-            set.Pods,
-            cancellationToken
-        );
+        var revisions = await new RevisionReader(store.Cluster, workload).ListAsync(set.Pods, cancellationToken);
         if (revisions.Count < 2)
         {
             return null;
@@ -71,18 +68,12 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
 
         ConsulRevision currentRevision = revisions[^1];
         DateTimeOffset time = currentRevision.Time;
-        JsonElement[] writers =
-        [
-            .. sources
-                .Workload.Items("metadata", "managedFields")
-                .Where(entry => entry.Find("fieldsV1", "f:spec", "f:template") is not null)
-                .Where(entry => GetWriteTime(entry) is { } writeTime && writeTime >= time - TimeTolerance)
-                .OrderBy(GetWriteTime),
-        ];
+        JsonElement firstWrite = ListWrites(sources.Workload, "f:spec", "f:template")
+            .FirstOrDefault(entry => GetWriteTime(entry) >= time - TimeTolerance);
 
         // A template that was in use before is already the result of a rollback.
         bool isFirstUse = currentRevision.FirstRevision == currentRevision.Revision;
-        return new ObservedChange(null, workload.Name, time, writers.FirstOrDefault().TextOrNull("manager"))
+        return new ObservedChange(null, workload.Name, time, firstWrite.TextOrNull("manager"))
         {
             Differences =
             [
@@ -95,27 +86,20 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     }
 
     // The user changes values, and not the objects that they lead to.
-    private async Task<IReadOnlyList<ObservedChange>> AddHelmValuesAsync(
-        ObservedChange[] changes,
-        CancellationToken cancellationToken
-    )
+    private async Task<IReadOnlyList<ObservedChange>> AddHelmValuesAsync(ObservedChange[] changes)
     {
-        IReadOnlyList<HelmRevision>? history = await cluster.ReadOptionalAsync(
-            timeoutToken => HelmRevision.ListAsync(cluster, workload, status: null, timeoutToken),
-            cancellationToken
+        IReadOnlyList<HelmRevision>? history = await store.ReadOptionalAsync(timeoutToken =>
+            HelmRevision.ListAsync(store.Cluster, workload, status: null, timeoutToken)
         );
         return [.. changes.Select(change => change.IsByHelm ? WithValues(change) : change)];
 
         // Helm stores a revision before it writes the objects.
         ObservedChange WithValues(ObservedChange change)
         {
-            HelmRevision[] revisions =
-            [
-                .. (history ?? []).Where(revision =>
-                    revision.Created is { } creationTime && creationTime <= change.Time + TimeTolerance
-                ),
-            ];
-            if (revisions is not [.., var previousRevision, var newRevision])
+            IEnumerable<HelmRevision> revisions = (history ?? []).Where(item =>
+                item.Created <= change.Time + TimeTolerance
+            );
+            if (revisions.ToArray() is not [.., var previousRevision, var newRevision])
             {
                 return change with { PreviousRevision = null };
             }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Diagnostics;
@@ -11,7 +10,7 @@ namespace ConsulPets.Engine.Diagnostics;
 /// Tries the start of a new Pod, with a dry run and with short-lived Pods that have no data and start no server.
 /// </summary>
 /// <param name="workloadJson">The StatefulSet or DaemonSet.</param>
-internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservation set, JsonElement workloadJson)
+internal sealed class ColdStartProbe(EvidenceStore store, PetSetObservation set, JsonElement workloadJson)
 {
     // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from
     // DNS. $SERVICE is the name that the finding would propose. Only nslookup shows whether the name server answers.
@@ -40,51 +39,27 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         }
         """;
 
+    private readonly ClusterConnection cluster = store.Cluster;
+    private readonly ImageChecker imageChecker = new(store.Cluster);
     private readonly ObservedWorkload workload = set.Workload;
     private readonly JsonElement template = workloadJson.Template();
+    private readonly string podName = ApplicationPod.CreateName(set.Workload, "cold");
 
-    // The check takes no Lease, so its Pods need names of their own.
-    private readonly string podName =
-        $"{set.Workload.Name}-cold-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
-
-    public async Task<StartDryRun> RunAsync(ObservedStart start, CancellationToken cancellationToken)
+    public async Task<StartDryRun> RunAsync(ObservedStart start)
     {
-        var admission = new StartPrerequisiteReader(
-            cluster,
-            new OperationRequest { Kind = OperationKind.Restart },
-            null
-        );
-        if (await admission.CheckNewPodAsync(set, workloadJson, cancellationToken) is { } refusal)
+        var restart = new OperationRequest { Kind = OperationKind.Restart };
+        var admission = new StartPrerequisiteReader(cluster, restart, null);
+        if (await admission.CheckNewPodAsync(set, workloadJson, store.StopToken) is { } refusal)
         {
             return new() { Refusal = refusal };
         }
 
         cluster.OnWaiting?.Invoke("trying a new Pod");
-        var imageChecker = new ImageChecker(cluster);
-        string[] otherImages =
-        [
-            .. template
-                .Items("spec", "initContainers")
-                .Concat(template.Items("spec", "containers"))
-                .Select(static container => container.Text("image"))
-                .Except([workload.Image]),
-        ];
-        Task<ImageCheck> consulCheck = imageChecker.RunAsync(
-            ImageCheckPod.Build(workload, podName, template, workload.Image, null, null),
-            cancellationToken
-        );
-        Task<string?[]> pullChecks = Task.WhenAll(
-            otherImages.Select(
-                (image, index) =>
-                    imageChecker.FindPullProblemAsync(
-                        workload,
-                        $"{podName}-{index}",
-                        template,
-                        image,
-                        cancellationToken
-                    )
-            )
-        );
+        IEnumerable<string> images = template.AllContainers().Select(static container => container.Text("image"));
+        string[] otherImages = [.. images.Except([workload.Image])];
+        JsonObject consulPod = ImageCheckPod.Build(workload, podName, template, workload.Image, null, null);
+        Task<ImageCheck> consulCheck = imageChecker.RunAsync(consulPod, store.StopToken);
+        Task<string?[]> pullChecks = Task.WhenAll(otherImages.Select(FindPullProblemAsync));
         string[] joinHosts =
         [
             .. JoinRules
@@ -92,8 +67,8 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
                 .Select(address => JoinName.Parse(address, workload)?.Host)
                 .OfType<string>(),
         ];
-        Task<string[]?> lookups = LookUpAsync(joinHosts, cancellationToken);
-        Task<EarlierStart[]?> earlierStarts = TryEarlierStartsAsync(imageChecker, cancellationToken);
+        Task<string[]?> lookups = LookUpAsync(joinHosts);
+        Task<EarlierStart[]?> earlierStarts = TryEarlierStartsAsync();
         await Task.WhenAll(consulCheck, pullChecks, lookups, earlierStarts);
         if (await consulCheck is { Version: null, IsConclusive: false } skippedCheck)
         {
@@ -119,10 +94,10 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         static bool IsNameServer(string line) => line.StartsWith(NameServerPrefix, StringComparison.Ordinal);
     }
 
-    private async Task<EarlierStart[]?> TryEarlierStartsAsync(
-        ImageChecker imageChecker,
-        CancellationToken cancellationToken
-    )
+    private Task<string?> FindPullProblemAsync(string image, int index) =>
+        imageChecker.FindPullProblemAsync(workload, $"{podName}-{index}", template, image, store.StopToken);
+
+    private async Task<EarlierStart[]?> TryEarlierStartsAsync()
     {
         bool hasHeldServers = EarlierStart.ListHeldServers(workload).Count > 0;
         if (!hasHeldServers && EarlierStart.Find(set, completedImage: null).Count == 0)
@@ -130,9 +105,8 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
             return [];
         }
 
-        IReadOnlyList<JsonElement>? revisions = await cluster.ReadOptionalAsync(
-            timeoutToken => new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(workload, timeoutToken),
-            cancellationToken
+        IReadOnlyList<JsonElement>? revisions = await store.ReadOptionalAsync(timeoutToken =>
+            new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(workload, timeoutToken)
         );
         if (revisions is null)
         {
@@ -149,26 +123,19 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
             string? node = set.Pods.FirstOrDefault(pod => pod.Ready && pod.Image == start.Image)?.Node;
             string name = $"{podName}-old-{index}";
             JsonObject pod = ImageCheckPod.Build(workload, name, FindTemplate(start.Revision), start.Image, node, null);
-            return start with { Consul = await imageChecker.RunAsync(pod, cancellationToken) };
+            return start with { Consul = await imageChecker.RunAsync(pod, store.StopToken) };
         }
 
         // Without the revision, the newest template is the best guess at the files that a server mounts.
-        JsonElement FindTemplate(string? podRevision)
-        {
-            foreach (JsonElement revision in revisions)
-            {
-                if (TemplatePreparer.ParseRevision(revision).PodRevision == podRevision)
-                {
-                    return revision.GetProperty("data").Template();
-                }
-            }
-
-            return template;
-        }
+        JsonElement FindTemplate(string? podRevision) =>
+            revisions
+                .Where(revision => TemplatePreparer.ParseRevision(revision).PodRevision == podRevision)
+                .Select(static revision => revision.GetProperty("data").Template())
+                .FirstOrDefault(template);
     }
 
     // Returns the lines of the script. Null if it did not run to its end.
-    private async Task<string[]?> LookUpAsync(string[] names, CancellationToken cancellationToken)
+    private async Task<string[]?> LookUpAsync(string[] names)
     {
         if (names.Length == 0)
         {
@@ -193,7 +160,7 @@ internal sealed class ColdStartProbe(ClusterConnection cluster, PetSetObservatio
         );
         TemporaryPodResult? result = await cluster.TryAsync(
             $"{workload.FullName}: cannot look up the names in retry_join",
-            () => new TemporaryPod(cluster).RunAsync(Sidecars.DisableInjection(pod), cancellationToken),
+            () => new TemporaryPod(cluster).RunAsync(Sidecars.DisableInjection(pod), store.StopToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );

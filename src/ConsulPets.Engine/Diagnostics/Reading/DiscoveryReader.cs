@@ -25,17 +25,8 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             return new();
         }
 
-        var finder = new LeftoverFinder(
-            cluster with
-            {
-                OnWarning = cluster.OnVerbose,
-            },
-            [StalePetKind.Service],
-            isOnlyCluster: true
-        )
-        {
-            Waits = false,
-        };
+        ClusterConnection quietCluster = cluster with { OnWarning = cluster.OnVerbose };
+        var finder = new LeftoverFinder(quietCluster, [StalePetKind.Service], isOnlyCluster: true) { Waits = false };
         Result<IReadOnlyList<StalePet>> deadInstances = await TolerantRead.RunWithTimeoutAsync<IReadOnlyList<StalePet>>(
             async timeoutToken => await finder.FindAsync(set.Workload, SearchInterval, timeoutToken),
             SearchTimeout,

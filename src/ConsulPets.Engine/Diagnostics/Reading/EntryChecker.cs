@@ -22,12 +22,8 @@ internal static partial class EntryChecker
 
     private static IEnumerable<BrokenEntry> CheckVariables(TemplateSources sources, string settings)
     {
-        JsonElement pod = sources.Workload.PodSpec();
-        foreach (
-            JsonElement variable in pod.Items("initContainers")
-                .Concat(pod.Items("containers"))
-                .SelectMany(static container => container.Items("env"))
-        )
+        IEnumerable<JsonElement> containers = sources.Workload.Template().AllContainers();
+        foreach (JsonElement variable in containers.SelectMany(static container => container.Items("env")))
         {
             if (sources.FindVariableEntry(variable) is not { Content: [_, ..] content } entry)
             {
@@ -73,24 +69,13 @@ internal static partial class EntryChecker
         // Consul does not need the server's own certificate to be from its CA if the file is only for HTTPS. So one
         // pair that fits is enough.
         SourceEntry[] certificates = [.. files["cert"].OfType<SourceEntry>()];
-        var brokenEntries = new List<BrokenEntry>();
-        SourceEntry? expiredEntry = certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now);
-        if (expiredEntry is not null)
-        {
-            brokenEntries.Add(CreateBrokenEntry(expiredEntry, EntryFlaw.Expired));
-        }
-
-        if (AreAllMismatched(files["cert"], files["key"], HasKey))
-        {
-            brokenEntries.Add(CreateBrokenEntry(files["key"].First()!, EntryFlaw.OtherKey));
-        }
-
-        if (AreAllMismatched(files["cert"], files["ca"], IsIssuedBy))
-        {
-            brokenEntries.Add(CreateBrokenEntry(certificates[0], EntryFlaw.OtherCA));
-        }
-
-        return brokenEntries;
+        (SourceEntry? Entry, EntryFlaw Flaw)[] flaws =
+        [
+            (certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now), EntryFlaw.Expired),
+            (AreAllMismatched(files["cert"], files["key"], HasKey) ? files["key"].First() : null, EntryFlaw.OtherKey),
+            (AreAllMismatched(files["cert"], files["ca"], IsIssuedBy) ? certificates[0] : null, EntryFlaw.OtherCA),
+        ];
+        return [.. from item in flaws where item.Entry is not null select CreateBrokenEntry(item.Entry, item.Flaw)];
     }
 
     private static bool AreAllMismatched(

@@ -7,17 +7,18 @@ namespace ConsulPets.Engine.Diagnostics;
 /// Finds the key, folder, or service that was written last, which is most likely one that is written often. Consul
 /// counts writes only by their kind, but the index of a list is that of its last change. No value is read.
 /// </summary>
-internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservation set)
+internal sealed class LastWriteReader(EvidenceStore store, PetSetObservation set)
 {
     private const int MaxCandidates = 30;
 
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly LargeReader reader = new(cluster, set);
+    private readonly LargeReader reader = new(store.Cluster, set);
 
     /// <summary>Returns null if little is written, or if the search would cost too much.</summary>
-    public async Task<string?> ReadAsync(IEnumerable<ObservedLoad> loads, CancellationToken cancellationToken)
+    public async Task<string?> ReadAsync()
     {
+        IEnumerable<ObservedLoad> loads = (await store.GetAsync(SetEvidence.Loads)).Items;
         if (WritesCheck.FindLeader(loads) is not { } leader || !WritesCheck.HasFrequentKind(leader))
         {
             return null;
@@ -33,7 +34,7 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
                     _ => Task.FromResult<string?>(null),
                 },
             SearchTimeout,
-            cancellationToken
+            store.StopToken
         );
         return result.TryGet(out string? name, out _) ? SecretPatterns.Hide(PlainText.Sanitize(name)) : null;
     }

@@ -19,24 +19,11 @@ internal static class ServiceLister
         return [.. lists[0].Select(service => ParseService(service, workload, lists[1]))];
     }
 
-    public static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
-        selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
-
     /// <summary>Returns the NetworkPolicies that select the servers, or none if they cannot be read.</summary>
-    public static async Task<JsonElement[]> FindPoliciesAsync(
-        ClusterConnection cluster,
-        ObservedWorkload workload,
-        CancellationToken cancellationToken
-    )
+    public static async Task<JsonElement[]> FindPoliciesAsync(EvidenceStore store, ObservedWorkload workload)
     {
-        IReadOnlyList<JsonElement>? policies = await cluster.ReadOptionalAsync(
-            token => cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, token),
-            cancellationToken
-        );
-        return
-        [
-            .. (policies ?? []).Where(policy => NetworkFacts.GetPodSelector(policy).Matches(workload.TemplateLabels)),
-        ];
+        var policies = await store.ListOptionalAsync(KubernetesResource.NetworkPolicies, workload.Namespace) ?? [];
+        return [.. policies.Where(policy => NetworkFacts.GetPodSelector(policy).Matches(workload.TemplateLabels))];
     }
 
     private static ListedService ParseService(
@@ -45,7 +32,6 @@ internal static class ServiceLister
         IReadOnlyList<JsonElement> pods
     )
     {
-        Dictionary<string, string> selector = service.Map("spec", "selector");
         (string Name, int Number, bool IsOfSidecar)[] containerPorts =
         [
             .. from pod in pods
@@ -54,44 +40,33 @@ internal static class ServiceLister
             from port in container.Items("ports")
             select (port.Text("name"), port.Count("containerPort"), container.Text("name") != consul),
         ];
-        string[] servers =
-        [
-            .. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels()))
-                .Select(static pod => pod.Name()),
-        ];
+        IEnumerable<JsonElement> servers = pods.Where(pod => NetworkFacts.Selects(service, pod.Labels()));
         bool isOfSet =
             service.Name() == ServiceSelectors.GetClientServiceName(workload.Name)
             || (workload.IsFromChart && ServiceSelectors.IsForClients(service, workload));
         return new ListedService(
             service.Name(),
             service.Text("spec", "clusterIP") == "None",
-            servers,
+            [.. servers.Select(static pod => pod.Name())],
             [.. service.Items("spec", "ports").Select(ParsePort)]
         )
         {
-            Selector = selector,
+            Selector = service.Map("spec", "selector"),
             Temporary = isOfSet ? ServiceSelectors.FindTemporary(service) : null,
         };
 
-        int? FindTargetPort(JsonElement port)
-        {
-            if (port.Find("targetPort") is not { ValueKind: JsonValueKind.String } name)
-            {
-                return (int?)port.Number("targetPort") ?? port.Count("port");
-            }
-
-            int index = Array.FindIndex(containerPorts, containerPort => containerPort.Name == name.GetString());
-            return index < 0 ? null : containerPorts[index].Number;
-        }
-
         ListedPort ParsePort(JsonElement port)
         {
-            int? target = FindTargetPort(port);
+            int? target = (int?)port.Number("targetPort") ?? port.Count("port");
+            if (port.Find("targetPort") is { ValueKind: JsonValueKind.String } name)
+            {
+                int index = Array.FindIndex(containerPorts, item => item.Name == name.GetString());
+                target = index < 0 ? null : containerPorts[index].Number;
+            }
+
             return new ListedPort(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", target)
             {
-                IsOfSidecar = containerPorts.Any(containerPort =>
-                    containerPort.Number == target && containerPort.IsOfSidecar
-                ),
+                IsOfSidecar = containerPorts.Any(item => item.Number == target && item.IsOfSidecar),
             };
         }
     }

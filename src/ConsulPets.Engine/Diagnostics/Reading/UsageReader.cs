@@ -33,10 +33,7 @@ internal static class UsageReader
             cluster.OnWarning?.Invoke($"Cannot read the usage of {names}. {failure.Message} {advice}");
         }
 
-        Dictionary<string, string> outputs = results.Items.ToDictionary(
-            static usage => usage.Pod.Name,
-            static usage => usage.Output
-        );
+        var outputs = results.Items.ToDictionary(static usage => usage.Pod.Name, static usage => usage.Output);
         return [.. servers.Select(server => Parse(server, pods[server.Name], outputs.GetValueOrDefault(server.Name)))];
 
         async Task<ContainerUsage?> RunScriptAsync(ObservedPod pod, CancellationToken deadline)

@@ -39,10 +39,12 @@ internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
     /// <param name="name">The name of the release or of its servers. Null for the first such release.</param>
     public async Task<DiagnosticTarget?> FindAsync(string? name)
     {
-        var revisionsRead = ReadOptionalAsync(token => ReleaseIndex.ListAsync(cluster.Api, namespaceName, null, token));
-        var accountsRead = ListChartObjectsAsync(KubernetesResource.ServiceAccounts);
-        JsonElement[] pods = await ListChartObjectsAsync(KubernetesResource.Pods);
-        JsonElement[] objects = [.. pods, .. await accountsRead];
+        var revisionsRead = store.ReadOptionalAsync(token =>
+            ReleaseIndex.ListAsync(cluster.Api, namespaceName, null, token)
+        );
+        var accountsRead = store.ListOptionalAsync(KubernetesResource.ServiceAccounts, namespaceName, ChartLabels);
+        var pods = await store.ListOptionalAsync(KubernetesResource.Pods, namespaceName, ChartLabels) ?? [];
+        JsonElement[] objects = [.. pods, .. await accountsRead ?? []];
         ILookup<string, ReleaseRevision>? revisions = await revisionsRead;
 
         // The Secret of another release can have the secrets of an application, so it is not opened.
@@ -52,11 +54,9 @@ internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
         foreach (string release in objects.Select(GetRelease).Union(namedAfterConsul))
         {
             ReleaseRevision? newest = revisions?[release].FirstOrDefault();
-            bool hasPods = pods.Any(pod => GetRelease(pod) == release);
-            bool isInstalled = hasPods || newest is { Status: not "uninstalled" };
-            bool hasServerPods = pods.Any(pod =>
-                GetRelease(pod) == release && ComponentDetector.GetRole(pod) == "server"
-            );
+            JsonElement[] releasePods = [.. pods.Where(pod => GetRelease(pod) == release)];
+            bool isInstalled = releasePods.Length > 0 || newest is { Status: not "uninstalled" };
+            bool hasServerPods = releasePods.Any(static pod => ComponentDetector.GetRole(pod) == "server");
             if (!isInstalled || hasServerPods || await HasServersAsync(release))
             {
                 continue;
@@ -76,15 +76,6 @@ internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
 
     private static string GetRelease(JsonElement item) => item.Text("metadata", "labels", "release");
 
-    private Task<T?> ReadOptionalAsync<T>(Func<CancellationToken, Task<T>> read) =>
-        cluster.ReadOptionalAsync(read, store.StopToken);
-
-    private async Task<JsonElement[]> ListChartObjectsAsync(KubernetesResource kind) =>
-        [
-            .. await ReadOptionalAsync(token => cluster.Api.ListAsync(kind, namespaceName, ChartLabels, null, token))
-                ?? [],
-        ];
-
     private async Task<bool> HasServersAsync(string release)
     {
         var sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, store.StopToken);
@@ -98,7 +89,9 @@ internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
         JsonElement example
     )
     {
-        var content = await ReadOptionalAsync(token => ReleaseIndex.FindAsync(store, namespaceName, newest, token));
+        var content = await store.ReadOptionalAsync(token =>
+            ReleaseIndex.FindAsync(store, namespaceName, newest, token)
+        );
         JsonElement json = (content?.FindAll("StatefulSet") ?? [])
             .Select(static item => JsonSerializer.SerializeToElement(item))
             .FirstOrDefault(RunsServers);
@@ -146,7 +139,7 @@ internal sealed class ReleaseFinder(EvidenceStore store, string namespaceName)
             Replicas = 0,
             ControllerIsCurrent = true,
             Image = string.Empty,
-            Selector = string.Join(',', serverLabels.Select(static label => $"{label.Key}={label.Value}")),
+            Selector = $"{new LabelSelector(serverLabels, [])}",
             TemplateLabels = serverLabels,
             Created = default,
         };

@@ -18,20 +18,18 @@ internal static class ReleaseIndex
         bool includesSuperseded = false
     )
     {
-        var revisions = new List<(string Release, ReleaseRevision Revision)>();
         string selector = includesSuperseded ? "owner=helm" : "owner=helm,status!=superseded";
-        await api.ForEachAsync(
+        IReadOnlyList<JsonElement> secrets = await api.ListAsync(
             KubernetesResource.Secrets,
             namespaceName,
             release is null ? selector : $"{selector},name={release}",
             null,
-            onlyMetadata: true,
-            secret => revisions.Add((secret.Text("metadata", "labels", "name"), Parse(secret))),
-            cancellationToken
+            cancellationToken,
+            onlyMetadata: true
         );
-        return revisions
-            .OrderByDescending(static item => item.Revision.Number)
-            .ToLookup(static item => item.Release, static item => item.Revision);
+        return secrets
+            .OrderByDescending(static secret => Parse(secret).Number)
+            .ToLookup(static secret => secret.Text("metadata", "labels", "name"), Parse);
     }
 
     /// <summary>Returns the content of a revision. Null if there is none.</summary>

@@ -85,29 +85,24 @@ internal sealed class ReleaseObjectReader(EvidenceStore store, string namespaceN
     }
 
     // The release can also have the Secrets of an application, so only their metadata is read.
-    private async Task<JsonElement?> FindAsync(
-        KubernetesResource resource,
-        Entry entry,
-        CancellationToken cancellationToken
-    )
+    private async Task<JsonElement?> FindAsync(KubernetesResource resource, Entry entry, CancellationToken token)
     {
         string objectNamespace = entry.Manifest["metadata"]?["namespace"]?.ToString() ?? namespaceName;
         if (entry.Kind != "Secret")
         {
-            return await store.FindObjectAsync(resource, objectNamespace, entry.Name, cancellationToken);
+            return await store.FindObjectAsync(resource, objectNamespace, entry.Name, token);
         }
 
-        JsonElement? secret = null;
-        await store.Cluster.Api.ForEachAsync(
+        string fields = $"metadata.name={entry.Name}";
+        var secrets = await store.Cluster.Api.ListAsync(
             resource,
             objectNamespace,
             null,
-            $"metadata.name={entry.Name}",
-            onlyMetadata: true,
-            item => secret = item.Clone(),
-            cancellationToken
+            fields,
+            token,
+            onlyMetadata: true
         );
-        return secret;
+        return secrets is [.., var secret] ? secret : null;
     }
 
     // The values can be secret. A field that the manifest lacks is a default, or belongs to a controller.

@@ -83,10 +83,7 @@ internal sealed class ReleaseReader(EvidenceStore store, PetSetObservation set)
         [
             .. (content?.Hooks ?? []).Where(static hook => hook is { Kind: "Job", IsUnfinished: true }),
         ];
-        release = release with
-        {
-            Job = await cluster.ReadOptionalAsync(token => FindJobAsync(hooks, revision, token), cancellationToken),
-        };
+        release = release with { Job = await store.ReadOptionalAsync(token => FindJobAsync(hooks, revision, token)) };
         if (content is null || !ReleaseCheck.NeedsObjects(revision!, set.ObservedAt))
         {
             return release;
@@ -143,7 +140,7 @@ internal sealed class ReleaseReader(EvidenceStore store, PetSetObservation set)
     )
     {
         var podReader = new ComponentPodReader(set);
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+        var pods = await store.ListObjectsAsync(
             KubernetesResource.Pods,
             namespaceName,
             "job-name",

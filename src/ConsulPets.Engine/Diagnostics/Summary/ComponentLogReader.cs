@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using ConsulPets.Diagnostics;
 
@@ -55,15 +54,15 @@ internal sealed class ComponentLogReader(EvidenceStore store)
     {
         string name = container.Text("name");
         string part = $"Log of '{name}' in {pod.State.Name}";
-        var source = new LogSource(WorkloadReader.ParsePod(pod.Json), name);
+        var request = new LogRequest(pod.State.Namespace, pod.State.Name, name, isPrevious);
         var newestLines = new List<(DateTimeOffset Time, string Text)>();
         var olderLines = new List<(DateTimeOffset Time, string Text)>();
         await store.TryPartAsync(part, async token =>
         {
-            await ReadLinesAsync(newestLines, ("tailLines", MaxTailLines), token);
+            await LogStreams.CopyAsync(store.Cluster.Api, request with { MaxLines = MaxTailLines }, newestLines, token);
             if (newestLines.Count >= MaxTailLines)
             {
-                await ReadLinesAsync(olderLines, ("limitBytes", MaxBytes), token);
+                await LogStreams.CopyAsync(store.Cluster.Api, request with { MaxBytes = MaxBytes }, olderLines, token);
             }
         });
 
@@ -85,24 +84,5 @@ internal sealed class ComponentLogReader(EvidenceStore store)
             IsPodFaulty = pod.Facts.IsFaulty,
         };
         return new ComponentLog(pod, container, isPrevious, content);
-
-        async Task ReadLinesAsync(
-            List<(DateTimeOffset, string)> target,
-            (string Name, int Value) limit,
-            CancellationToken token
-        )
-        {
-            (string, string?)[] options =
-            [
-                (limit.Name, limit.Value.ToString(CultureInfo.InvariantCulture)),
-                ("previous", isPrevious ? "true" : null),
-            ];
-            await foreach (
-                var line in LogStreams.ReadAsync(store.Cluster.Api, pod.State.Namespace, source, options, token)
-            )
-            {
-                target.Add(line);
-            }
-        }
     }
 }

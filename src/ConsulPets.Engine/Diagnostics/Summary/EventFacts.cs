@@ -10,10 +10,7 @@ internal static partial class EventFacts
     private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(10);
 
     public static DateTimeOffset? GetTime(JsonElement item) =>
-        item.Time("series", "lastObservedTime")
-        ?? item.Time("lastTimestamp")
-        ?? item.Time("eventTime")
-        ?? item.Created();
+        item.Time("series", "lastObservedTime") ?? PodExplainer.GetLastTime(item);
 
     /// <summary>Returns the message, without what a probe or a hook of an application has printed.</summary>
     public static string GetMessage(JsonElement item, IEnumerable<InstalledPod> pods)

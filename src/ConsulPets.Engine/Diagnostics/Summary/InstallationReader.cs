@@ -37,9 +37,8 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
             .. localPods.Select(KubernetesJson.Labels),
         ];
         IEnumerable<JsonElement> warnings = (await eventsRead).Where(item => IsAbout(item, installation));
-        IEnumerable<JsonElement> rejections = workloads.Any(IsInjector)
-            ? await ReadRejectionsAsync(await eventsRead)
-            : [];
+        bool hasInjector = workloads.Any(IsInjector);
+        IEnumerable<JsonElement> rejections = hasInjector ? await ReadRejectionsAsync(await eventsRead) : [];
         return installation with
         {
             Services = [.. (await servicesRead).Where(service => IsOwnService(service, podLabels))],
@@ -50,7 +49,7 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
             Warnings = [.. warnings.UnionBy(rejections, static item => item.Uid())],
             ServerConfigMaps = await configMapsRead,
             UnusedClaims = await FindUnusedClaimsAsync(await claimsRead, localPods),
-            UnsyncedResources = workloads.Any(IsInjector) ? await ReadUnsyncedResourcesAsync() : [],
+            UnsyncedResources = hasInjector ? await ReadUnsyncedResourcesAsync() : [],
         };
     }
 
@@ -87,15 +86,7 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
         bool isRead =
             unusedClaims.Count == 0
             || await store.TryPartAsync("Unused claims", token =>
-                store.Cluster.Api.ForEachAsync(
-                    KubernetesResource.Pods,
-                    namespaceName,
-                    null,
-                    null,
-                    onlyMetadata: false,
-                    MarkAsUsed,
-                    token
-                )
+                ForEachPodAsync(namespaceName, null, MarkAsUsed, token)
             );
         return isRead ? [.. unusedClaims.Values] : [];
 
@@ -137,18 +128,11 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
         var objectsRead = Task.WhenAll(ReleaseKinds.Select(ListReleaseAsync));
         var releasePodsRead = ListReleaseAsync(KubernetesResource.Pods);
         Task<JsonElement[]> agentsRead = FindAgentsAsync();
-        IReadOnlyList<JsonElement> selectedPods = await store.ListPartAsync(
-            KubernetesResource.Pods,
-            namespaceName,
-            target.Workload.Selector
-        );
+        var selectedPods = await store.ListPartAsync(KubernetesResource.Pods, namespaceName, target.Workload.Selector);
         InstalledPod[] servers = [.. selectedPods.Select(pod => target.ReadServer(pod, store.Now)).Where(IsServer)];
         Dictionary<WorkloadId, JsonElement> objects = (await objectsRead)
             .SelectMany(static kind => kind)
-            .ToDictionary(
-                static item => new WorkloadId(item.Kind, item.Json.Namespace(), item.Json.Name()),
-                static item => item.Json
-            );
+            .ToDictionary();
         ILookup<WorkloadId, InstalledPod> pods = (await releasePodsRead)
             .Select(static item => item.Json)
             .Concat(await agentsRead)
@@ -175,7 +159,7 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
     private bool IsServer(InstalledPod pod) =>
         pod.State.Owner == target.Servers || PodNaming.ParseOrdinal(pod.State.Name, target.Servers.Name) is not null;
 
-    private async Task<(string Kind, JsonElement Json)[]> ListReleaseAsync(KubernetesResource resource)
+    private async Task<(WorkloadId Id, JsonElement Json)[]> ListReleaseAsync(KubernetesResource resource)
     {
         if (detector.ReleaseSelector is not { } selector)
         {
@@ -183,7 +167,8 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
         }
 
         IReadOnlyList<JsonElement> items = await store.ListPartAsync(resource, namespaceName, selector);
-        return [.. items.Where(detector.IsInRelease).Select(item => (resource.Kind, item))];
+        IEnumerable<JsonElement> ownItems = items.Where(detector.IsInRelease);
+        return [.. ownItems.Select(item => (new WorkloadId(resource.Kind, namespaceName, item.Name()), item))];
     }
 
     private async Task<JsonElement[]> FindAgentsAsync()
@@ -196,16 +181,8 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
 
         return [.. agents];
 
-        Task SearchAsync(string? searchedNamespace, CancellationToken cancellationToken) =>
-            store.Cluster.Api.ForEachAsync(
-                KubernetesResource.Pods,
-                searchedNamespace,
-                $"{MeshPodReader.InjectedLabel}!=injected",
-                null,
-                onlyMetadata: false,
-                AddIfClient,
-                cancellationToken
-            );
+        Task SearchAsync(string? scope, CancellationToken token) =>
+            ForEachPodAsync(scope, $"{MeshPodReader.InjectedLabel}!=injected", AddIfClient, token);
 
         void AddIfClient(JsonElement pod)
         {
@@ -216,6 +193,9 @@ internal sealed class InstallationReader(EvidenceStore store, DiagnosticTarget t
             }
         }
     }
+
+    private Task ForEachPodAsync(string? scope, string? labels, Action<JsonElement> onPod, CancellationToken token) =>
+        store.Cluster.Api.ForEachAsync(KubernetesResource.Pods, scope, labels, null, onlyMetadata: false, onPod, token);
 
     private Task<JsonElement> ReadConfigMapAsync(string name) =>
         store.ReadPartAsync($"ConfigMap {name}", async token =>

@@ -27,8 +27,7 @@ internal sealed partial class InstalledPod
 
     public PodFacts Facts { get; }
 
-    public IEnumerable<JsonElement> Containers =>
-        Json.Items("spec", "initContainers").Concat(Json.Items("spec", "containers"));
+    public IEnumerable<JsonElement> Containers => Json.AllContainers();
 
     public IEnumerable<JsonElement> ConsulContainers => Containers.Where(IsConsul);
 
@@ -44,8 +43,7 @@ internal sealed partial class InstalledPod
     public static InstalledPod FromOther(JsonElement json, ComponentDetector detector, DateTimeOffset now)
     {
         string? name = detector.FindAgentContainer(json);
-        JsonElement agent = json.Items("spec", "containers").FirstOrDefault(item => item.Text("name") == name);
-        return new(json, BackgroundPattern().IsMatch(agent.CommandLine()) ? null : name, now);
+        return new(json, BackgroundPattern().IsMatch(json.Container(name).CommandLine()) ? null : name, now);
     }
 
     public static bool IsProxy(JsonElement container) => Runs(container, ProxyPattern());

@@ -11,34 +11,30 @@ internal static class LogFacts
 
     public static IEnumerable<Fact> Describe(IEnumerable<ComponentLog> logs, WorkloadId servers, DateTimeOffset now)
     {
+        var facts = new List<Fact>();
         foreach (var group in logs.GroupBy(static log => (log.Pod.State.Owner, Container: log.Container.Text("name"))))
         {
             string workload = NameWorkload(group.Key.Owner, servers.Namespace);
+            PodFacts[] agents = [.. group.Where(static log => log.Pod.IsAgent(log.Container)).Select(ReadBanner)];
             PodFacts[] banners =
             [
-                .. group
-                    .Where(static log => log.Pod.IsAgent(log.Container))
-                    .Select(ReadBanner)
-                    .Where(static banner => banner.Values.Count > 0)
-                    .DistinctBy(static banner => banner.Label),
+                .. agents.Where(static pod => pod.Values.Count > 0).DistinctBy(static pod => pod.Label),
             ];
-            foreach (Fact fact in PodFacts.Describe(PageSection.Start, workload, banners))
+            facts.AddRange(PodFacts.Describe(PageSection.Start, workload, banners));
+            if (banners.Length == 0 && agents.Length > 0)
             {
-                yield return fact;
-            }
-
-            if (banners.Length == 0 && group.Any(static log => log.Pod.IsAgent(log.Container)))
-            {
-                yield return new Fact(PageSection.Start, null, $"{workload}: no log shows it", FactPriority.Normal);
+                facts.Add(new Fact(PageSection.Start, null, $"{workload}: no log shows it", FactPriority.Normal));
             }
 
             ContainerLines[] contents = [.. group.Select(static log => log.Content)];
             contents = group.Key.Owner == servers ? OwnRequests.RemoveErrors(contents) : contents;
             foreach ((string line, FactPriority priority) in LogDigest.FindErrors(contents, now))
             {
-                yield return new Fact(PageSection.Logs, $"{workload}, container {group.Key.Container}", line, priority);
+                facts.Add(new Fact(PageSection.Logs, $"{workload}, container {group.Key.Container}", line, priority));
             }
         }
+
+        return facts;
     }
 
     // Each agent prints its own name and address, which is no difference.

@@ -7,7 +7,9 @@ namespace ConsulPets.Engine.Diagnostics;
 internal static class NetworkFacts
 {
     public static bool Selects(JsonElement service, IReadOnlyDictionary<string, string> podLabels) =>
-        service.Map("spec", "selector") is { Count: > 0 } selector && ServiceLister.Matches(selector, podLabels);
+        GetSelector(service) is { IsEmpty: false } selector && selector.Matches(podLabels);
+
+    public static LabelSelector GetSelector(JsonElement service) => new(service.Map("spec", "selector"), []);
 
     public static LabelSelector GetPodSelector(JsonElement policy) =>
         PlacementReader.ParseSelector(policy.Find("spec", "podSelector") ?? default);
@@ -17,7 +19,7 @@ internal static class NetworkFacts
         int podCount = pods.Count(pod =>
             pod.State.Namespace == service.Namespace() && Selects(service, pod.Json.Labels())
         );
-        string? selector = podCount == 0 ? $" with {new LabelSelector(service.Map("spec", "selector"), [])}" : null;
+        string? selector = podCount == 0 ? $" with {GetSelector(service)}" : null;
         string?[] parts =
         [
             service.Text("spec", "clusterIP") == "None" ? "headless" : service.Text("spec", "clusterIP"),

@@ -74,13 +74,8 @@ internal sealed class WorkloadFacts(DiagnosticTarget target, DateTimeOffset now)
             workload.Id == target.Servers
                 ? target.ReadServer(json, now)
                 : InstalledPod.FromOther(json, new ComponentDetector(target.Workload), now);
-        return new PodFacts(
-            "no Pod was found, and this is the template",
-            [.. pod.Facts.Values.Where(static value => value.Name != "state")]
-        )
-        {
-            IsFaulty = true,
-        };
+        PodFact[] values = [.. pod.Facts.Values.Where(static value => value.Name != "state")];
+        return new PodFacts("no Pod was found, and this is the template", values) { IsFaulty = true };
     }
 
     private static IEnumerable<string> FindNotes(InstalledWorkload workload)

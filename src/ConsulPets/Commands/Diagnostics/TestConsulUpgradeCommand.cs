@@ -43,7 +43,7 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
             async cancellationToken =>
             {
                 PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-                UpgradeDryRun dryRun = await new UpgradeTester(cluster, set, Image).TestAsync(cancellationToken);
+                UpgradeDryRun dryRun = await new UpgradeTester(cluster, set, Image, cancellationToken).TestAsync();
                 checks =
                 [
                     .. UpgradeChecks

@@ -108,7 +108,7 @@ public sealed class GetConsulServiceCommand : DataCmdlet
     private async Task ListAsync(string[] names, DataLocation location, PetSetReference? petSet)
     {
         DataSource source = await OpenForReadingAsync(location, petSet, ReadOrder.PreferFollower, Stale);
-        var reader = new InstanceReader(source);
+        var reader = new InstanceReader(source, StopToken);
         bool isDiscovered =
             source.Set is { } set
             && Resolver.IsDiscoveredNamespace(source.Cluster!.Api.Connection, set.Workload.Namespace);
@@ -119,16 +119,14 @@ public sealed class GetConsulServiceCommand : DataCmdlet
         // A name such as 'a/b' is not safe in a URL, so the command finds it in the whole catalog.
         if (names.Any(name => WildcardPattern.ContainsWildcardCharacters(name) || !ServiceArgument.IsServiceName(name)))
         {
-            await reader.ForEachBatchAsync(patterns.IsMatch, AddAsync, StopToken);
+            await reader.ForEachBatchAsync(patterns.IsMatch, AddAsync);
         }
 
         foreach (string name in patterns.FindMissing(foundNames))
         {
             await ReportErrorsAsync(async () =>
             {
-                await AddAsync(
-                    ServiceArgument.IsServiceName(name) ? await reader.ReadServiceAsync(name, StopToken) : []
-                );
+                await AddAsync(ServiceArgument.IsServiceName(name) ? await reader.ReadServiceAsync(name) : []);
                 if (!foundNames.Contains(name))
                 {
                     throw await CreateNotFoundErrorAsync(source, name);
@@ -137,7 +135,7 @@ public sealed class GetConsulServiceCommand : DataCmdlet
         }
 
         await WriteAllAsync(ServiceProjection.Summarize(instancesToCount));
-        if (await reader.FindHiddenAsync(StopToken) is { } warning)
+        if (await reader.FindHiddenAsync() is { } warning)
         {
             await WarnAsync(warning);
         }

@@ -38,13 +38,13 @@ public sealed partial class TestConsulServiceCommand
         ServiceSource? source = caller?.ParseSource();
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await Resolver.FindOnePetSetAsync(cluster, PetSet);
-        var checker = new ServiceChecker(cluster);
+        var checker = new ServiceChecker(cluster, set, StopToken);
         if (row is not null && source is null)
         {
-            await RefuseOverlookedCallerAsync(checker, set, row);
+            await RefuseOverlookedCallerAsync(checker, row);
         }
 
-        ServiceSelection selection = await checker.SelectAsync(set, pattern, StopToken);
+        ServiceSelection selection = await checker.SelectAsync(pattern);
         foreach (string name in selection.Names)
         {
             // No further service can change the answer.

@@ -157,13 +157,13 @@ public sealed partial class TestConsulServiceCommand : ClusterCmdlet
         using var readAhead = new ReadAhead(memory.Reads, StopToken);
         ObservedWorkload set = await Resolver.FindOnePetSetAsync(cluster, PetSet);
         NamedPod? pod = isPod ? subject.ParsePod(set.Namespace) : null;
-        var checker = new ServiceChecker(cluster) { Traffic = CreateTrafficRequest(set) };
+        var checker = new ServiceChecker(cluster, set, StopToken) { Traffic = CreateTrafficRequest(set) };
         if (row is not null && source is null)
         {
-            await RefuseOverlookedCallerAsync(new ServiceChecker(cluster), set, row);
+            await RefuseOverlookedCallerAsync(new ServiceChecker(cluster, set, StopToken), row);
         }
 
-        IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, name, pod, source, StopToken);
+        IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(name, pod, source);
         await WriteResultsAsync(checks, name ?? pod!.FullName, source);
     }
 
@@ -193,17 +193,11 @@ public sealed partial class TestConsulServiceCommand : ClusterCmdlet
             WasSpecified(parameter) ? value : row.ReadCell(parameter)?.Text;
     }
 
-    private async Task RefuseOverlookedCallerAsync(ServiceChecker checker, ObservedWorkload set, ServiceRow row)
+    private async Task RefuseOverlookedCallerAsync(ServiceChecker checker, ServiceRow row)
     {
         foreach (string column in row.FindPossibleCallerColumns())
         {
-            IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(
-                set,
-                row.ReadCell(column)!.Text,
-                null,
-                null,
-                StopToken
-            );
+            IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(row.ReadCell(column)!.Text, null, null);
             bool hasInstances = checks.Any(static check =>
                 check
                     is {
