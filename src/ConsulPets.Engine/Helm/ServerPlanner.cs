@@ -83,12 +83,20 @@ internal sealed class ServerPlanner(
         var rehearsal = new Rehearsal(files.MountCopies(result.Template()), createdObjects);
         PreparedRollout rollout = await RehearseAsync(result);
         CheckSplit(rollout, files);
-        bool addsGuard = await ShouldAddGuardAsync(rollout.View, files, cancellationToken);
-        if (addsGuard)
+        PreparedRollout? guardedRollout = null;
+        bool isRollback = target.RollbackTo is not null;
+        if (
+            !StartGuardRules.RunsScripts(files.Settings)
+            && await new GuardChecker(cluster).ShouldAddAsync(rollout, isRollback, cancellationToken)
+        )
         {
             JsonObject guardedResult = JsonObject.Create(result)!;
             StartGuard.Enforce(guardedResult["spec"]!["template"]!.AsObject());
-            rollout = await RehearseAsync(JsonSerializer.SerializeToElement(guardedResult));
+
+            // A policy can reject the guard, and the user has not asked for it.
+            guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
+                RehearseAsync(JsonSerializer.SerializeToElement(guardedResult))
+            );
         }
 
         bool lacksObjects = new TemplateReferences(result).RequiredEntries.Any(entry =>
@@ -96,10 +104,10 @@ internal sealed class ServerPlanner(
         );
         return plan with
         {
-            Rehearsal = rollout,
+            Rehearsal = guardedRollout ?? rollout,
             Rehearser = rehearser,
             RollsOutFirst = !servers.ChangesTemplate && !files.AreChanged && !lacksObjects,
-            AddsGuard = addsGuard,
+            AddsGuard = guardedRollout is not null,
         };
 
         Task<PreparedRollout> RehearseAsync(JsonElement next) =>
@@ -121,21 +129,6 @@ internal sealed class ServerPlanner(
         var options = new ConsulReadOptions(EveryServer: true, ToleratesRefusal: true);
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(servers, options, cancellationToken);
         return DataEvidence.IsEmpty(set, set.Workload.Operation?.EmptyAt) ? set.ObservedAt : null;
-    }
-
-    private async Task<bool> ShouldAddGuardAsync(
-        OperationView view,
-        ServerFiles files,
-        CancellationToken cancellationToken
-    )
-    {
-        if (workload.HasStartGuard || StartGuardRules.RunsScripts(files.Settings))
-        {
-            return false;
-        }
-
-        return StartGuardRules.NeedsGuard(view, isRollback: target.RollbackTo is not null)
-            && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
     }
 
     // Values that stay the same must not take back what a command for pet sets has changed.

@@ -41,14 +41,15 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
             throw;
         }
 
-        // A warning can end the script, so it follows the release of the Lease.
-        Warn(cluster.OnWarning, [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)]);
-        reconnector.Report();
+        string?[] warnings = [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)];
         if (rollout.SuspendsAfterward)
         {
             await SuspendAsync(rollout.Workload, timeout, cancellationToken);
         }
 
+        // A warning can end the script, so it follows the release of the Lease.
+        Warn(cluster.OnWarning, warnings);
+        reconnector.Report();
         return loop.Decision!.PausedAfter;
 
         async Task ChangeAsync(CancellationToken leaseToken)
@@ -98,6 +99,15 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
     {
         ReadAhead.DiscardPrefetchedResponses();
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(set.Namespace, set.Name, cancellationToken);
+        if (workload.Uid != set.Uid || workload.Replicas > set.Replicas)
+        {
+            throw new ConsulPetsException(
+                ErrorId.PetSetChanged,
+                $"Another client has changed '{set.FullName}' while the command ran, so it was not suspended.",
+                "Run the command again, and check its plan.",
+                set.FullName
+            );
+        }
 
         // If the image cannot run the guard, the suspension has run instead of the update.
         if (workload.Replicas > 0)

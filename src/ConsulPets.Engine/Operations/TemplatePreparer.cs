@@ -260,7 +260,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
         bool isUnchanged =
             FieldDifference.Between(previousTemplate, JsonObject.Create(preparedTemplate.Template)!).Count == 0;
-        if (!isUnchanged && preparedTemplate.Hash == preparedTemplate.ReplacedHash)
+        if (!isUnchanged && !addsGuard && preparedTemplate.Hash == preparedTemplate.ReplacedHash)
         {
             throw AdmissionRules.CreateRollbackRefusal(workload).ToException(target);
         }

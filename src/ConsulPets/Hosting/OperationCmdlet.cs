@@ -78,13 +78,20 @@ public abstract class OperationCmdlet : ChangeCmdlet
             : string.Empty;
         string description = TableText.FormatPlan(CreateHeadline(rollout, terms), plan.Steps) + backups;
         string[] risks = [.. effect.GetWarnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
+        IEnumerable<string> notes = GetNotes(rollout, plan);
         if (rollout.WithoutGuard is { } fallback)
         {
             AddPlanNote(StartGuardRules.DescribeFallback(fallback.View));
-            risks = rollout.SuspendsAfterward ? [.. risks.Union(fallback.Findings.Risks)] : risks;
         }
 
-        if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
+        if (rollout is { SuspendsAfterward: true, WithoutGuard: { } suspension })
+        {
+            IEnumerable<string> notesWithoutGuard = StartGuardRules.GetNotes(suspension.View, suspension.Change);
+            notes = notes.Union(suspension.Findings.Notes.Except(notesWithoutGuard));
+            risks = [.. risks.Union(suspension.Findings.Risks)];
+        }
+
+        if (!await ConfirmAsync(description, question, notes, risks))
         {
             return;
         }

@@ -60,6 +60,32 @@ public sealed class DrainScenario(ITestOutputHelper output)
         Assert.Contains(Enumerable.Range(0, 3), _ => Drain(ns)[0] < 2);
     }
 
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.22")]
+    public void Only_server_on_a_cordoned_node_is_suspended_without_a_new_Pod_for_the_guard(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "cordoned");
+        using Shell shell = ns.Shell();
+        SlowColdStartScenario.BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        var data = new UserData(ns);
+        var kubectl = new Kubectl(ns);
+        string node = ns.Api.Get("pods", "consul-0").At("spec.nodeName").GetString()!;
+        try
+        {
+            kubectl.Run($"cordon {node}");
+
+            shell.Ok("Suspend-ConsulPetSet consul @kube -TimeoutSeconds 60");
+
+            Assert.Empty(ns.Api.Names("pods"));
+        }
+        finally
+        {
+            kubectl.Run($"uncordon {node}");
+        }
+
+        shell.Ok("Resume-ConsulPetSet consul @kube");
+        data.AssertOnEveryServer();
+    }
+
     private static void WaitUntilStable(params TestNamespace[] sets)
     {
         foreach (TestNamespace ns in sets)

@@ -140,12 +140,31 @@ public sealed class SlowColdStartScenario
         using Shell shell = ns.Shell();
         BootstrapNeverGuarded(ns, shell, "-Replicas 1");
         ChangeWithoutGuard(shell);
+        _ = new UserData(ns);
         string revision = shell.One("(Get-ConsulRevision consul @kube)[0]").Text("Revision");
 
         const string LastWrite = nameof(OperationStepKind.ReleaseOperation);
         string undo = $"Undo-ConsulPetSet consul -ToRevision {revision}";
         Assert.Contains(LastWrite, KilledProcess.RunToEnd(ns, undo, LastWrite));
 
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
+    public void Repeated_rollback_that_has_added_the_guard_changes_nothing(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "undotwice");
+        using Shell shell = ns.Shell();
+        BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        ChangeWithoutGuard(shell);
+        _ = new UserData(ns);
+        string revision = shell.One("(Get-ConsulRevision consul @kube)[0]").Text("Revision");
+        shell.Ok($"Undo-ConsulPetSet consul @kube -ToRevision {revision}");
+        Dictionary<string, string> uids = ns.Api.PodUids();
+
+        shell.Ok($"Undo-ConsulPetSet consul @kube -ToRevision {revision}");
+
+        Assert.Empty(ns.ReplacedPods(uids));
         Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
     }
 
@@ -251,7 +270,7 @@ public sealed class SlowColdStartScenario
         shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -StartGuard:$false");
 
     // Without the record and the earlier revisions, nothing shows that the user has removed the guard.
-    private static void BootstrapNeverGuarded(TestNamespace ns, Shell shell, string parameters)
+    internal static void BootstrapNeverGuarded(TestNamespace ns, Shell shell, string parameters)
     {
         ns.BootstrapWithoutGuard(shell, parameters);
         ns.Api.Patch("statefulsets", "consul", """{"metadata":{"annotations":{"consulpets.io/guard-removed":null}}}""");

@@ -17,7 +17,7 @@ internal sealed class ApplicationProbe(EvidenceStore store, PetSetObservation se
 
     private async Task<ObservedApplications> ProbeAsync(CancellationToken cancellationToken)
     {
-        JsonElement template = (await store.GetWorkloadAsync(workload, cancellationToken)).Template();
+        JsonElement template = (await store.Cluster.GetAsync(workload, cancellationToken)).Template();
         string[] expectedNames = GetExpectedServiceNames();
         IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(store, workload, cancellationToken);
         var applications = new ObservedApplications(services) { PublishedService = expectedNames.FirstOrDefault() };

@@ -1,27 +1,38 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Finds out whether servers can get a start guard that the user has not asked for.</summary>
 internal sealed class GuardChecker(ClusterConnection cluster)
 {
-    /// <summary>Returns whether the user has removed the guard, or has rolled back a complete update with it.</summary>
-    public async Task<bool> WasRemovedAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    /// <param name="rollout">The operation without the guard.</param>
+    /// <param name="isRollback">See <see cref="StartGuardRules.NeedsGuard"/>.</param>
+    public async Task<bool> ShouldAddAsync(
+        PreparedRollout rollout,
+        bool isRollback,
+        CancellationToken cancellationToken
+    )
     {
-        if (workload.IsGuardRemoved)
+        ObservedWorkload workload = rollout.Workload;
+        if (workload.HasStartGuard || workload.IsGuardRemoved || !StartGuardRules.NeedsGuard(rollout.View, isRollback))
         {
-            return true;
+            return false;
         }
 
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
-            workload,
-            cancellationToken
+        IReadOnlyList<JsonElement>? revisions = await cluster.TryAsync(
+            "cannot add the start guard",
+            () => new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(workload, cancellationToken),
+            ErrorId.KubernetesForbidden
         );
-        return revisions
-            .Where(revision => !workload.IncompleteRevisions.Contains(revision.Name()))
-            .Select(static revision => revision.Find("data", "spec", "template", "metadata", "annotations"))
-            .Any(static annotations => annotations?.Find(ServerStart.Annotation) is not null);
+        if (revisions is null || HadGuard(workload, revisions))
+        {
+            return false;
+        }
+
+        bool replacesPodsAnyway = rollout.Plan(rollout.Observation).NewPods.Count > 0;
+        return replacesPodsAnyway || !await IsCordonedAsync(rollout.Observation.Set.Pods[0], cancellationToken);
     }
 
     /// <summary>Tries the image in a Pod. The caller holds the Lease.</summary>
@@ -47,5 +58,23 @@ internal sealed class GuardChecker(ClusterConnection cluster)
             ErrorId.KubernetesInvalid
         );
         return result is { ExitCode: 0 };
+    }
+
+    // A complete update with the guard shows that the user has rolled it back.
+    private static bool HadGuard(ObservedWorkload workload, IEnumerable<JsonElement> revisions) =>
+        revisions
+            .Where(revision => !workload.IncompleteRevisions.Contains(revision.Name()))
+            .Select(static revision => revision.Find("data", "spec", "template", "metadata", "annotations"))
+            .Any(static annotations => annotations?.Find(ServerStart.Annotation) is not null);
+
+    // The volume can tie a new Pod to this node.
+    private async Task<bool> IsCordonedAsync(ObservedPod pod, CancellationToken cancellationToken)
+    {
+        JsonElement? node = await cluster.TryAsync(
+            $"cannot read the node of {pod.Name}",
+            () => cluster.Api.FindAsync(KubernetesResource.Nodes, null, pod.Node!, cancellationToken),
+            ErrorId.KubernetesForbidden
+        );
+        return node is { } json && PlacementReader.ParseNode(json).Cordoned;
     }
 }

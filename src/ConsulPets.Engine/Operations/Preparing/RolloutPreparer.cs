@@ -122,17 +122,9 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         CancellationToken cancellationToken
     )
     {
-        // An interrupted rollback can have added the guard to the revision.
-        if (
-            workload is { HasStartGuard: true, Replicas: 1, Operation.Kind: OperationKind.Undo }
-            && revision is not null
-        )
+        if (await FindRepeatedTemplateAsync() is { } repeatedTemplate)
         {
-            PreparedTemplate guardedTemplate = await PrepareTemplateAsync(addsGuard: true);
-            if (guardedTemplate.Hash == workload.Operation.TemplateHash)
-            {
-                return await PrepareAsync(workload, request, guardedTemplate, cancellationToken);
-            }
+            return await PrepareAsync(workload, request, repeatedTemplate, cancellationToken);
         }
 
         PreparedRollout rollout = await PlanAsync(addsGuard: false);
@@ -150,6 +142,29 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             PlanAsync(addsGuard: true)
         );
         return guardedRollout?.WithFallback(rollout) ?? rollout;
+
+        // An earlier run can have added the guard to this revision, which then has kept its number. If the next
+        // revision has added it instead, the user wants to take that back.
+        async Task<PreparedTemplate?> FindRepeatedTemplateAsync()
+        {
+            if (workload is not { HasStartGuard: true, Replicas: 1 } || revision is null)
+            {
+                return null;
+            }
+
+            IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).ReadRevisionsAsync(
+                workload,
+                cancellationToken
+            );
+            bool isLastChange = revisions.All(item => TemplatePreparer.ParseRevision(item).Number <= revision + 1);
+            if (isLastChange && workload.Operation is not { Kind: OperationKind.Undo })
+            {
+                return null;
+            }
+
+            PreparedTemplate template = await PrepareTemplateAsync(addsGuard: true);
+            return template.Hash == template.ReplacedHash ? template : null;
+        }
 
         Task<PreparedTemplate> PrepareTemplateAsync(bool addsGuard) =>
             new TemplatePreparer(cluster).PrepareUndoAsync(workload, revision, addsGuard, cancellationToken);
@@ -258,10 +273,8 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         // Helm keeps fields that it has not written. Other tools can remove them.
         bool canKeepGuard = IsOwnSet(workload) || workload.Release is not null;
-        return !workload.HasStartGuard
-            && canKeepGuard
-            && StartGuardRules.NeedsGuard(rollout.View, isRollback: rollout.Operation.Kind == OperationKind.Undo)
-            && !await new GuardChecker(cluster).WasRemovedAsync(workload, cancellationToken);
+        bool isRollback = rollout.Operation.Kind == OperationKind.Undo;
+        return canKeepGuard && await new GuardChecker(cluster).ShouldAddAsync(rollout, isRollback, cancellationToken);
     }
 
     /// <param name="confirmedRollout">The same operation as the user has confirmed it. Null before the prompt.</param>
