@@ -30,7 +30,7 @@ public sealed class TrafficScenario(ITestOutputHelper output)
         {
             StartApplications(servers, shop);
             string viewer = $"{shop.Name}/viewer";
-            string viewerVersion = shop.Api.Get("pods", "viewer").At("metadata.resourceVersion").ToString();
+            string[] viewerWrites = ListWrites(shop, "viewer");
             Expect(
                 admin,
                 $"db -FromPod {viewer}",
@@ -79,7 +79,7 @@ public sealed class TrafficScenario(ITestOutputHelper output)
             Expect(admin, $"db -FromPod {viewer}", "^Traffic: Failed: Wrong answer.*final dot");
             Expect(admin, $"db.service.consul. -FromPod {viewer}", "Traffic: Passed");
 
-            Assert.Equal(viewerVersion, shop.Api.Get("pods", "viewer").At("metadata.resourceVersion").ToString());
+            Assert.Equal(viewerWrites, ListWrites(shop, "viewer"));
             Assert.Equal(["bare", "db", "dns", "viewer", "writer"], shop.Api.Names("pods"));
             Assert.Equal(["consul-0"], servers.Api.Names("pods"));
         }
@@ -98,6 +98,17 @@ public sealed class TrafficScenario(ITestOutputHelper output)
             Assert.Matches(pattern, results);
         }
     }
+
+    // The kubelet of Kubernetes 1.37 still adds to the status after the Pod is ready.
+    private static string[] ListWrites(TestNamespace ns, string pod) =>
+        [
+            .. ns
+                .Api.Get("pods", pod)
+                .At("metadata.managedFields")
+                .EnumerateArray()
+                .Where(static entry => entry.At("manager").GetString() != "kubelet")
+                .Select(static entry => entry.GetRawText()),
+        ];
 
     private static void StartApplications(TestNamespace servers, TestNamespace shop)
     {
