@@ -303,6 +303,10 @@ public sealed class ChartFaultScenario(ITestOutputHelper output)
             CatalogSync(chart),
             "--set=server.replicas=3,connectInject.disruptionBudget.enabled=false"
         );
+
+        // The chart's ACL Job gives no token to a server that starts late. An upgrade runs it again.
+        kubectl.Run("rollout status statefulset");
+        chart.Upgrade();
         chart.StartApplications();
         steps.WaitForCure(TestDeep);
 
