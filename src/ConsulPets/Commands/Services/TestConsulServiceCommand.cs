@@ -193,7 +193,7 @@ public sealed partial class TestConsulServiceCommand : ClusterCmdlet
             WasSpecified(parameter) ? value : row.ReadCell(parameter)?.Text;
     }
 
-    private async Task RefuseOverlookedCallerAsync(ServiceChecker checker, ServiceRow row)
+    private static async Task RefuseOverlookedCallerAsync(ServiceChecker checker, ServiceRow row)
     {
         foreach (string column in row.FindPossibleCallerColumns())
         {
