@@ -1,8 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <param name="CurrentRevision">
-/// The StatefulSet's current revision. It becomes the newest one when all Pods are updated, but never with the strategy
-/// OnDelete. Null in a DaemonSet.
+/// The StatefulSet's current revision. It becomes the newest one when all Pods are updated. With the strategy
+/// OnDelete, that happens only from Kubernetes 1.37 on. Null in a DaemonSet.
 /// </param>
 internal sealed record ObservedUpdate(string Strategy, string? CurrentRevision)
 {
