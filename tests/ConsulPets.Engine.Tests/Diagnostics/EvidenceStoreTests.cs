@@ -61,13 +61,12 @@ public class EvidenceStoreTests : FakeClusterTest
         Add("write", ReadCost.Test);
         Add("first large", ReadCost.Large);
         Add("second large", ReadCost.Large);
-        Add("pod", ReadCost.Pods);
         Add("small", ReadCost.Small);
 
         // Without a synchronization context, the store runs inside each of these calls until it waits again.
         Task collection = await Task.Factory.StartNew(Store.CollectAsync, Token, default, TaskScheduler.Default);
 
-        foreach (string expected in (string[])["small", "pod", "first large", "second large", "write"])
+        foreach (string expected in (string[])["small", "first large", "second large", "write"])
         {
             (string name, TaskCompletionSource<string> end) = await startedReads.Reader.ReadAsync(Token);
             Assert.Equal(expected, name);
@@ -86,6 +85,21 @@ public class EvidenceStoreTests : FakeClusterTest
             startedReads.Writer.TryWrite((name, end));
             return end.Task;
         }
+    }
+
+    [Fact]
+    public async Task Error_of_a_large_read_waits_for_the_Pods_that_run_beside_it()
+    {
+        var podEnd = new TaskCompletionSource<string>();
+        Store.AddComposite(First, _ => podEnd.Task, ReadCost.Pods);
+        Store.AddComposite(Second, static _ => FailAsync(), ReadCost.Large);
+
+        Task collection = Store.CollectAsync();
+
+        Assert.True(Store.HasStarted(Second));
+        Assert.False(collection.IsCompleted);
+        podEnd.SetResult("deleted");
+        await Assert.ThrowsAsync<ConsulPetsException>(() => collection);
     }
 
     [Fact]

@@ -10,7 +10,10 @@ internal enum ReadCost
     /// <summary>All of these start at once, because the API server can be far away.</summary>
     Small,
 
-    /// <summary>These run together. Each has deleted its Pods before an error ends the command.</summary>
+    /// <summary>
+    /// These do not contact the servers, and run beside all later reads. Each has deleted its Pods before an error ends
+    /// the command.
+    /// </summary>
     Pods,
 
     /// <summary>These grow with Consul's data, so they run one at a time.</summary>
@@ -104,21 +107,31 @@ internal sealed class EvidenceStore(
     /// <summary>Reads all rows in the order of their cost, and returns their results.</summary>
     public async Task<CollectedEvidence> CollectAsync()
     {
-        CollectedEvidence evidence = CollectedEvidence.Empty;
-        foreach (IGrouping<ReadCost, Row> group in rows.OrderBy(static row => row.Cost).GroupBy(static row => row.Cost))
+        await Task.WhenAll(StartEach(ReadCost.Small));
+        Task podReads = Task.WhenAll(StartEach(ReadCost.Pods));
+        try
         {
-            if (group.Key is ReadCost.Small or ReadCost.Pods)
+            foreach (Task read in StartEach(ReadCost.Large).Concat(StartEach(ReadCost.Test)))
             {
-                await Task.WhenAll(group.Select(row => reads[row.Key].Value));
+                await read;
             }
+        }
+        finally
+        {
+            await podReads.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
 
-            foreach (Row row in group)
-            {
-                evidence = await row.AddResultAsync(evidence);
-            }
+        CollectedEvidence evidence = CollectedEvidence.Empty;
+        foreach (Row row in rows)
+        {
+            evidence = await row.AddResultAsync(evidence);
         }
 
         return evidence;
+
+        // A read starts only when the enumeration reaches it.
+        IEnumerable<Task> StartEach(ReadCost cost) =>
+            rows.Where(row => row.Cost == cost).Select(row => reads[row.Key].Value);
     }
 
     /// <summary>Returns the result of a read without a key, such as one for a single Pod.</summary>

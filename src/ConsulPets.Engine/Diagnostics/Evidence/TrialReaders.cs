@@ -19,7 +19,9 @@ internal sealed class TrialReaders(EvidenceStore store, PetSetObservation set)
     public void AddDeep()
     {
         AddColdStart();
-        store.AddComposite(Applications, new ApplicationProbe(store, set).RunAsync, ReadCost.Pods);
+
+        // Beside a large read, a server could answer this Pod too late.
+        store.AddComposite(Applications, new ApplicationProbe(store, set).RunAsync, ReadCost.Large);
         store.AddComposite(Data, token => new DataSurveyor(cluster, set).SurveyAsync(token), ReadCost.Large);
         store.AddComposite(Discovery, token => new DiscoveryReader(cluster, set).ReadAsync(token), ReadCost.Large);
         store.AddComposite(SetEvidence.Mesh, FindMeshFaultsAsync, ReadCost.Large);
