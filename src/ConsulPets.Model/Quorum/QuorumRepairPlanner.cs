@@ -18,7 +18,7 @@ internal static class QuorumRepairPlanner
     public const string LostDataAdvice =
         $"Continue without the missing servers only if their data is destroyed, as {Runbook} explains.";
 
-    // A new Pod needs time until its server responds.
+    // A new Pod or a restarted container needs time until its server responds.
     private static readonly TimeSpan MaxStartupTime = TimeSpan.FromMinutes(1);
 
     public static Decision<QuorumRepairStep> Decide(QuorumRepairObservation observation)
@@ -186,7 +186,7 @@ internal static class QuorumRepairPlanner
             ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.IsElectionOverdue(set),
             ErrorId.ConsulUnreachable => set.Servers.Count > 0,
             ErrorId.ServersCanReturn => set.Pods.Any(pod =>
-                set.ObservedAt - pod.Created < MaxStartupTime
+                set.ObservedAt - (pod.RunningSince ?? pod.Created) < MaxStartupTime
                 && !OperationView.IsStuck(pod)
                 && set.Servers.All(server => server.Pod != pod.Name)
             ),

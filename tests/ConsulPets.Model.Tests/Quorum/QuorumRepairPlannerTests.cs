@@ -275,6 +275,24 @@ public class QuorumRepairPlannerTests
         Assert.Equal(waits, QuorumRepairPlanner.IsTransient(Decide(set).Refusal!, set));
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(600, false)]
+    public void Repair_waits_for_a_server_that_has_just_restarted_in_its_old_Pod(int runTime, bool waits)
+    {
+        var container = new ObservedContainer("consul", false, Given.Now.AddSeconds(-runTime), 2, null, null);
+        PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]), Empty("consul-1"))
+            .Pod("consul-2", pod =>
+                pod with
+                {
+                    Ready = false,
+                    Created = Given.Now.AddHours(-1),
+                    Containers = [container],
+                }
+            );
+        Assert.Equal(waits, QuorumRepairPlanner.IsTransient(Decide(set).Refusal!, set));
+    }
+
     /// <summary>
     /// A killed repair can leave a <c>peers.json</c>, which takes effect at the next start of the server.
     /// </summary>
