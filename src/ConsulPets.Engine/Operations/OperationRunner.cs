@@ -42,9 +42,17 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
         }
 
         string?[] warnings = [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)];
-        if (rollout.SuspendsAfterward)
+        try
         {
-            await SuspendAsync(rollout.Workload, timeout, cancellationToken);
+            if (rollout.SuspendsAfterward)
+            {
+                await SuspendAsync(rollout.Workload, timeout, cancellationToken);
+            }
+        }
+        catch
+        {
+            Warn(OnFailureWarning, warnings);
+            throw;
         }
 
         // A warning can end the script, so it follows the release of the Lease.

@@ -73,6 +73,8 @@ public sealed class DrainScenario(ITestOutputHelper output)
         {
             kubectl.Run($"cordon {node}");
 
+            string plan = shell.Show("Suspend-ConsulPetSet consul @kube -WhatIf");
+            Assert.Contains($"kubectl uncordon {node}", plan, StringComparison.Ordinal);
             shell.Ok("Suspend-ConsulPetSet consul @kube -TimeoutSeconds 60");
 
             Assert.Empty(ns.Api.Names("pods"));

@@ -32,8 +32,24 @@ internal sealed class GuardChecker(ClusterConnection cluster)
         }
 
         bool replacesPodsAnyway = rollout.Plan(rollout.Observation).NewPods.Count > 0;
-        return replacesPodsAnyway || !await IsCordonedAsync(rollout.Observation.Set.Pods[0], cancellationToken);
+        if (
+            replacesPodsAnyway
+            || rollout.Observation.Set.Pods is not [ObservedPod onlyPod]
+            || !await IsCordonedAsync(onlyPod, cancellationToken)
+        )
+        {
+            return true;
+        }
+
+        cluster.OnPlanNote?.Invoke(
+            $"{onlyPod.Name} gets no new Pod with the start guard, because its node is cordoned. Its snapshot makes "
+                + $"dropped writes permanent. To prevent that, first run: kubectl uncordon {onlyPod.Node}"
+        );
+        return false;
     }
+
+    public static bool HasGuard(JsonElement revision) =>
+        revision.Find("data", "spec", "template", "metadata", "annotations", ServerStart.Annotation) is not null;
 
     /// <summary>Tries the image in a Pod. The caller holds the Lease.</summary>
     /// <returns>False if the image cannot run the guard, or if that is unknown.</returns>
@@ -62,10 +78,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
 
     // A complete update with the guard shows that the user has rolled it back.
     private static bool HadGuard(ObservedWorkload workload, IEnumerable<JsonElement> revisions) =>
-        revisions
-            .Where(revision => !workload.IncompleteRevisions.Contains(revision.Name()))
-            .Select(static revision => revision.Find("data", "spec", "template", "metadata", "annotations"))
-            .Any(static annotations => annotations?.Find(ServerStart.Annotation) is not null);
+        revisions.Any(revision => HasGuard(revision) && !workload.IncompleteRevisions.Contains(revision.Name()));
 
     // The volume can tie a new Pod to this node.
     private async Task<bool> IsCordonedAsync(ObservedPod pod, CancellationToken cancellationToken)

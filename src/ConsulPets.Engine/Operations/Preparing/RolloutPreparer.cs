@@ -157,7 +157,10 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
                 cancellationToken
             );
             bool isLastChange = revisions.All(item => TemplatePreparer.ParseRevision(item).Number <= revision + 1);
-            if (isLastChange && workload.Operation is not { Kind: OperationKind.Undo })
+            bool isUnguarded = revisions.Any(item =>
+                TemplatePreparer.ParseRevision(item).Number == revision && !GuardChecker.HasGuard(item)
+            );
+            if (!isUnguarded || (isLastChange && workload.Operation is not { Kind: OperationKind.Undo }))
             {
                 return null;
             }
