@@ -73,9 +73,11 @@ public sealed class DrainScenario(ITestOutputHelper output)
         {
             kubectl.Run($"cordon {node}");
 
-            string plan = shell.Show("Suspend-ConsulPetSet consul @kube -WhatIf");
-            Assert.Contains($"kubectl uncordon {node}", plan, StringComparison.Ordinal);
-            shell.Ok("Suspend-ConsulPetSet consul @kube -TimeoutSeconds 60");
+            // The operator of a namespace cannot read nodes.
+            using Shell admin = ns.NewShell(ns.Cluster.AdminKubeConfig);
+            string suspend = $"Suspend-ConsulPetSet consul @kube -Namespace {ns.Name}";
+            Assert.Contains($"kubectl uncordon {node}", admin.Show($"{suspend} -WhatIf"), StringComparison.Ordinal);
+            admin.Ok(suspend);
 
             Assert.Empty(ns.Api.Names("pods"));
         }
@@ -85,6 +87,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         }
 
         shell.Ok("Resume-ConsulPetSet consul @kube");
+        ns.AssertNoGuard();
         data.AssertOnEveryServer();
     }
 
