@@ -41,9 +41,10 @@ internal sealed class GuardChecker(ClusterConnection cluster)
             return true;
         }
 
+        Advice advice = Advice.Run("To prevent that", $"kubectl uncordon {onlyPod.Node}");
         cluster.OnPlanNote?.Invoke(
-            $"{onlyPod.Name} gets no new Pod with the start guard, because its node is cordoned. Its snapshot makes "
-                + $"dropped writes permanent. To prevent that, first run: kubectl uncordon {onlyPod.Node}"
+            $"{onlyPod.Name} gets no new Pod with the start guard, because its node is cordoned. "
+                + $"Its snapshot makes dropped writes permanent. {advice.Format(workload.Scope)}"
         );
         return false;
     }
