@@ -31,6 +31,9 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
     // How long a Pod that has a node can wait for a problem to pass.
     private static readonly TimeSpan StuckTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether a Pod that the scheduler cannot place waits for an autoscaler.</summary>
+    public bool WaitsForNode { get; init; } = true;
+
     /// <summary>
     /// Runs a Pod of <see cref="HelperPod.BuildForCommand"/> to its end. The command must succeed again if it has run
     /// before.
@@ -264,6 +267,12 @@ internal sealed class TemporaryPod(ClusterConnection cluster)
                     result = new TemporaryPodResult(null, pullProblem, LacksImage: true);
                     return null;
                 }
+            }
+
+            if (!WaitsForNode && pod is { Node: null, PhaseDetail: not null })
+            {
+                result = CreateNotStartedResult(state);
+                return null;
             }
 
             // Without a detail, the Pod makes progress. Without a node, an autoscaler can be adding one.

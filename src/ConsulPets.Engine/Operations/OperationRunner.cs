@@ -41,22 +41,8 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
             throw;
         }
 
-        string?[] warnings = [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)];
-        try
-        {
-            if (rollout.SuspendsAfterward)
-            {
-                await SuspendAsync(rollout.Workload, timeout, cancellationToken);
-            }
-        }
-        catch
-        {
-            Warn(OnFailureWarning, warnings);
-            throw;
-        }
-
         // A warning can end the script, so it follows the release of the Lease.
-        Warn(cluster.OnWarning, warnings);
+        Warn(cluster.OnWarning, [loop!.Warning, .. await borrowed.GetWarningsAsync(hasFailed: false)]);
         reconnector.Report();
         return loop.Decision!.PausedAfter;
 
@@ -100,32 +86,6 @@ internal sealed class OperationRunner(ClusterConnection cluster, RolloutPreparer
             {
                 await reconnector.RunAsync(leaseToken);
             }
-        }
-    }
-
-    private async Task SuspendAsync(ObservedWorkload set, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        ReadAhead.DiscardPrefetchedResponses();
-        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(set.Namespace, set.Name, cancellationToken);
-        if (workload.Uid != set.Uid || workload.Replicas > set.Replicas)
-        {
-            throw new ConsulPetsException(
-                ErrorId.PetSetChanged,
-                $"Another client has changed '{set.FullName}' while the command ran, so it was not suspended.",
-                "Run the command again, and check its plan.",
-                set.FullName
-            );
-        }
-
-        // If the image cannot run the guard, the suspension has run instead of the update.
-        if (workload.Replicas > 0)
-        {
-            var request = new OperationRequest { Kind = OperationKind.Suspend };
-            await RunAsync(
-                await preparer.PrepareAsync(workload, request, null, cancellationToken),
-                timeout,
-                cancellationToken
-            );
         }
     }
 

@@ -443,6 +443,11 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition =>
                 new JsonObject { ["updateStrategy"] = UpdateStrategy.Partition(step.Number!.Value) },
             OperationStepKind.SetOnDelete => new JsonObject { ["updateStrategy"] = UpdateStrategy.OnDelete() },
+            OperationStepKind.SetReplicas when template is not null => new JsonObject
+            {
+                ["replicas"] = step.Number,
+                ["template"] = template.Patch.DeepClone(),
+            },
             OperationStepKind.SetReplicas => new JsonObject { ["replicas"] = step.Number },
             _ => null,
         };

@@ -13,7 +13,7 @@ internal static class InitialState
             TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
                 ? view.Operation.TemplateHash
                 : null,
-            ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
+            ReplacesPods = view.Operation is { Kind: OperationKind.Update or OperationKind.Undo, InPlace: false },
             IsRestart = view.Operation.IsRestart,
             StopsNoServer =
                 UpdateWithoutRestart.CanUpdateAllServers(view)

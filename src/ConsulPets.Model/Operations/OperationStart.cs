@@ -152,7 +152,7 @@ internal static class OperationStart
             );
         }
 
-        if (ResizeRefusals.Check(view, goal) is { } refusal)
+        if ((ConfirmedPlan.CheckTemplate(view) ?? ResizeRefusals.Check(view, goal)) is { } refusal)
         {
             return OperationDecision.Refuse(refusal);
         }

@@ -14,7 +14,7 @@ internal static class StartGuardRules
 
     /// <summary>
     /// Returns whether an operation should add the guard to servers whose version can drop writes, if their image can
-    /// run it. An only server gets a new Pod for that, because the snapshot before a stop without the guard would make
+    /// run it. An only server gets it with each stop, because the snapshot before a stop without the guard would make
     /// an earlier loss permanent.
     /// </summary>
     /// <param name="isRollback">A rollback restores its template unchanged, unless that risks such a loss.</param>
@@ -30,7 +30,7 @@ internal static class StartGuardRules
         {
             // An update would also complete another rollout, which these operations refuse.
             bool isSettled =
-                view.Observation.State is null
+                view.Observation.State is null or { Kind: OperationKind.Suspend, FromReplicas: 1 }
                 && view.Pods.All(pod => PetSetHealth.IsUpToDate(view.Workload, pod) is true);
             return CanLoseEarlierWrites(view) && isSettled && CanChangeTemplate(view);
         }
@@ -71,6 +71,28 @@ internal static class StartGuardRules
             ErrorId.InvalidArgument,
             $"The start guard cannot work with {image}, because Bitnami's image starts Consul by its full path.",
             $"Omit -StartGuard. For what commands do without the guard, see {ServerStart.Guide}."
+        );
+    }
+
+    /// <summary>Refuses to replace the Pod of an only server for the guard while its node takes no new Pods.</summary>
+    /// <param name="problem">Why a Pod for that node did not start, with the scheduler's message.</param>
+    public static PlanRefusal? CheckNode(ObservedPod server, string problem)
+    {
+        bool isCordoned = problem.Contains("were unschedulable", StringComparison.Ordinal);
+        if (!isCordoned && !problem.Contains("untolerated taint", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        Advice remedy = isCordoned
+            ? Advice.Run("To allow new Pods there", $"kubectl uncordon {server.Node}")
+            : Advice.Run("To see its taints", $"kubectl describe node {server.Node}");
+        return new PlanRefusal(
+            ErrorId.PodRejected,
+            $"{server.Name} needs a new Pod with the start guard, because a restart without it makes dropped writes "
+                + $"permanent. But its node {server.Node} takes no new Pods. The server still runs. "
+                + "If another node can use its volume, add -Force.",
+            remedy
         );
     }
 

@@ -62,7 +62,6 @@ public abstract class OperationCmdlet : ChangeCmdlet
         var source = new SetSource(cluster, workload);
         bool changesSize = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume;
         int? size = changesSize ? ResizeGoal.Find(rollout.View)?.TargetSize : null;
-        size = rollout.SuspendsAfterward ? 0 : size;
         SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
         bool hasPreparation = rollout.Template is { HasPreparation: true };
         if (rollout.FirstDecision.Kind == OperationDecisionKind.Done && !hasPreparation)
@@ -84,20 +83,13 @@ public abstract class OperationCmdlet : ChangeCmdlet
             AddPlanNote(StartGuardRules.DescribeFallback(fallback.View));
         }
 
-        if (rollout is { SuspendsAfterward: true, WithoutGuard: { } suspension })
-        {
-            IEnumerable<string> notesWithoutGuard = StartGuardRules.GetNotes(suspension.View, suspension.Change);
-            notes = notes.Union(suspension.Findings.Notes.Except(notesWithoutGuard));
-            risks = [.. risks.Union(suspension.Findings.Risks)];
-        }
-
         if (!await ConfirmAsync(description, question, notes, risks))
         {
             return;
         }
 
         // Afterward, no server can report the identity of the data, and other sets no longer find this one.
-        if (operation.Kind == OperationKind.Suspend || rollout.SuspendsAfterward)
+        if (operation.Kind == OperationKind.Suspend)
         {
             await IdentityRecorder.RecordAsync(cluster, workload, StopToken);
             await new RevokedTokenStore(cluster, workload).HandOverAsync(observation.Set.Neighbors, StopToken);
@@ -140,11 +132,7 @@ public abstract class OperationCmdlet : ChangeCmdlet
             result += $" {omission}";
         }
 
-        if (!rollout.SuspendsAfterward)
-        {
-            result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
-        }
-
+        result += await new ClientImpactReader(cluster).DescribeResultAsync(rollout, StopToken);
         await FinishAsync(cluster, workload, result);
     }
 

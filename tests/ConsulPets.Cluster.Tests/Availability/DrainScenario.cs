@@ -61,23 +61,30 @@ public sealed class DrainScenario(ITestOutputHelper output)
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.22")]
-    public void Only_server_on_a_cordoned_node_is_suspended_without_a_new_Pod_for_the_guard(ClusterKind cluster)
+    public void Only_server_on_a_cordoned_node_keeps_its_Pod_and_gets_the_guard_when_it_is_suspended(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "cordoned");
         using Shell shell = ns.Shell();
         SlowColdStartScenario.BootstrapNeverGuarded(ns, shell, "-Replicas 1");
         var data = new UserData(ns);
         var kubectl = new Kubectl(ns);
+        Dictionary<string, string> uids = ns.Api.PodUids();
         string node = ns.Api.Get("pods", "consul-0").At("spec.nodeName").GetString()!;
         try
         {
             kubectl.Run($"cordon {node}");
 
-            // The operator of a namespace cannot read nodes.
-            using Shell admin = ns.NewShell(ns.Cluster.AdminKubeConfig);
-            string suspend = $"Suspend-ConsulPetSet consul @kube -Namespace {ns.Name}";
-            Assert.Contains($"kubectl uncordon {node}", admin.Show($"{suspend} -WhatIf"), StringComparison.Ordinal);
-            admin.Ok(suspend);
+            // This account cannot read nodes.
+            ShellResult restart = shell.Run("Restart-ConsulPetSet consul @kube -InPlace");
+            Assert.Equal("PodRejected", restart.ErrorId);
+            string advice = restart.Errors[0].ErrorDetails.RecommendedAction;
+            Assert.Contains($"kubectl uncordon {node}", advice, StringComparison.Ordinal);
+            Assert.Empty(ns.ReplacedPods(uids));
+            ns.AssertNoGuard();
+
+            shell.Ok("Suspend-ConsulPetSet consul @kube");
 
             Assert.Empty(ns.Api.Names("pods"));
         }
@@ -87,7 +94,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         }
 
         shell.Ok("Resume-ConsulPetSet consul @kube");
-        ns.AssertNoGuard();
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         data.AssertOnEveryServer();
     }
 

@@ -32,8 +32,9 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutContext
             return RolloutFinding.None;
         }
 
-        // A new template contains the change already, and the planner's refusal is more useful than this one.
-        bool needsDecision = subject.Template is null && subject.FirstDecision.Refusal is null;
+        // A rollout's template contains the change already, and the planner's refusal is more useful than this one.
+        bool isRollout = subject.Template is not null && view.Operation.Kind != OperationKind.Suspend;
+        bool needsDecision = !isRollout && subject.FirstDecision.Refusal is null;
         return needsDecision
             ? AdmissionRules.CheckMutation(view, mutation)
             : new RolloutFinding { Notes = [mutation.Description] };

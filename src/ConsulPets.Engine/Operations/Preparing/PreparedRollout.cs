@@ -36,9 +36,6 @@ internal sealed record PreparedRollout
     /// </summary>
     public PreparedRollout? WithoutGuard { get; private init; }
 
-    /// <summary>Whether this update only adds the start guard, before the requested suspension.</summary>
-    public bool SuspendsAfterward { get; init; }
-
     public RolloutChecks Checks { get; }
 
     public RolloutFinding Findings { get; }
@@ -96,9 +93,6 @@ internal sealed record PreparedRollout
             Template is { AddsRecoveryToken: true },
             backupCronJobName
         );
-        ConsulPetStep[] lastSteps = SuspendsAfterward
-            ? [new("suspend", Workload.Name, "after its server has the start guard")]
-            : [];
-        return plan with { Steps = [.. FirstSteps, .. plan.Steps, .. lastSteps] };
+        return plan with { Steps = [.. FirstSteps, .. plan.Steps] };
     }
 }

@@ -74,8 +74,8 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     }
 
     /// <summary>
-    /// Prepares a restart or a suspension. If an only server needs the start guard, an update replaces the restart, or
-    /// precedes the suspension.
+    /// Prepares a restart or a suspension. If an only server needs the start guard, an update replaces the restart, and
+    /// the suspension writes the guard while it stops the server.
     /// </summary>
     public async Task<PreparedRollout> PrepareStopAsync(
         ObservedWorkload workload,
@@ -83,10 +83,11 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         CancellationToken cancellationToken
     )
     {
+        bool isRestart = request.Kind == OperationKind.Restart;
         string firstServer = FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal}");
-        if (workload.Operation is { IsRestart: true } && request.Includes(firstServer))
+        if (isRestart && workload.Operation is { IsRestart: true } && request.Includes(firstServer))
         {
-            return await PlanUpdateAsync();
+            return await PlanWithGuardAsync();
         }
 
         PreparedRollout stop = await PrepareAsync(workload, request, null, cancellationToken);
@@ -97,10 +98,10 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 
         // Without the guard, a restart must wait, to compare the data afterward.
         PreparedRollout fallback = stop with { Operation = stop.Operation with { NoWait = false } };
-        PreparedRollout? update = await cluster.TryAsync("cannot add the start guard", PlanUpdateAsync);
-        return update?.WithFallback(fallback) ?? stop;
+        PreparedRollout? guardedStop = await cluster.TryAsync("cannot add the start guard", PlanWithGuardAsync);
+        return guardedStop?.WithFallback(fallback) ?? stop;
 
-        async Task<PreparedRollout> PlanUpdateAsync()
+        async Task<PreparedRollout> PlanWithGuardAsync()
         {
             PreparedTemplate template = await new TemplatePreparer(cluster).PrepareUpdateAsync(
                 workload,
@@ -109,8 +110,7 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             );
             template = template with { SpecifiedKeys = [SetupKey.Guard] };
             var updateRequest = new OperationRequest { Kind = OperationKind.Update, IsRestart = true };
-            PreparedRollout rollout = await PrepareAsync(workload, updateRequest, template, cancellationToken);
-            return rollout with { SuspendsAfterward = request.Kind == OperationKind.Suspend };
+            return await PrepareAsync(workload, isRestart ? updateRequest : request, template, cancellationToken);
         }
     }
 

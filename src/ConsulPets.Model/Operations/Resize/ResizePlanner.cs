@@ -295,15 +295,18 @@ internal static class ResizePlanner
         string action,
         string target,
         string? reason
-    ) =>
-        view.PlanWrite(
-            OperationStepKind.SetReplicas,
-            action,
-            view.State.WithReplicas(replicas),
-            replicas,
-            target,
-            reason
-        );
+    )
+    {
+        OperationState state = view.State.WithReplicas(replicas);
+
+        // The write that stops an only server can also give its next Pod the start guard.
+        if (view.Operation.TemplateHash is { } templateHash)
+        {
+            state = state with { WrittenShape = state.WrittenShape with { TemplateHash = templateHash } };
+        }
+
+        return view.PlanWrite(OperationStepKind.SetReplicas, action, state, replicas, target, reason);
+    }
 
     // As many empty servers as bootstrap_expect elect a leader among themselves. If the set has more, they start a
     // second cluster while the others are down, and those then lose their data to it (seen on 1.8.7 and 1.22.0). So it

@@ -60,7 +60,8 @@ internal static class ConfirmedPlan
     {
         string currentHash = view.Observation.TemplateHash;
         string? baseHash = view.Operation.ReplacedTemplate;
-        if (baseHash is null || currentHash == baseHash || currentHash == view.Operation.TemplateHash)
+        bool isPlanned = currentHash == view.Operation.TemplateHash || currentHash == view.Operation.MutatedTemplate;
+        if (baseHash is null || currentHash == baseHash || isPlanned)
         {
             return null;
         }
