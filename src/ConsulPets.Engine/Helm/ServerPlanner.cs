@@ -104,7 +104,7 @@ internal sealed class ServerPlanner(
         );
         return plan with
         {
-            Rehearsal = guardedRollout ?? rollout,
+            Rehearsal = guardedRollout?.WithFallback(rollout) ?? rollout,
             Rehearser = rehearser,
             RollsOutFirst = !servers.ChangesTemplate && !files.AreChanged && !lacksObjects,
             AddsGuard = guardedRollout is not null,

@@ -443,7 +443,7 @@ internal sealed partial class OperationWriter(ClusterConnection cluster, Prepare
             OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition =>
                 new JsonObject { ["updateStrategy"] = UpdateStrategy.Partition(step.Number!.Value) },
             OperationStepKind.SetOnDelete => new JsonObject { ["updateStrategy"] = UpdateStrategy.OnDelete() },
-            OperationStepKind.SetReplicas when template is not null => new JsonObject
+            OperationStepKind.SetReplicas when template is not null && step.Number == 0 => new JsonObject
             {
                 ["replicas"] = step.Number,
                 ["template"] = template.Patch.DeepClone(),

@@ -84,15 +84,14 @@ internal static class StartGuardRules
             return null;
         }
 
-        Advice remedy = isCordoned
-            ? Advice.Run("To allow new Pods there", $"kubectl uncordon {server.Node}")
-            : Advice.Run("To see its taints", $"kubectl describe node {server.Node}");
+        const string Alternative = "To keep the Pod and accept that loss, add -Force.";
         return new PlanRefusal(
             ErrorId.PodRejected,
-            $"{server.Name} needs a new Pod with the start guard, because a restart without it makes dropped writes "
-                + $"permanent. But its node {server.Node} takes no new Pods. The server still runs. "
-                + "If another node can use its volume, add -Force.",
-            remedy
+            $"{server.Name} needs a new Pod with the start guard, but its node {server.Node} takes no new Pods. "
+                + "A restart without the guard makes dropped writes permanent.",
+            isCordoned
+                ? Advice.Run($"{Alternative} To allow new Pods", $"kubectl uncordon {server.Node}")
+                : Advice.Run($"{Alternative} To see the taints", $"kubectl describe node {server.Node}")
         );
     }
 

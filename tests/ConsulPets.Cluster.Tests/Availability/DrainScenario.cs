@@ -82,6 +82,9 @@ public sealed class DrainScenario(ITestOutputHelper output)
             string advice = restart.Errors[0].ErrorDetails.RecommendedAction;
             Assert.Contains($"kubectl uncordon {node}", advice, StringComparison.Ordinal);
             Assert.Empty(ns.ReplacedPods(uids));
+
+            shell.Ok("Restart-ConsulPetSet consul @kube -InPlace -Force -WarningAction SilentlyContinue");
+            Assert.Empty(ns.ReplacedPods(uids));
             ns.AssertNoGuard();
 
             shell.Ok("Suspend-ConsulPetSet consul @kube");
@@ -96,6 +99,32 @@ public sealed class DrainScenario(ITestOutputHelper output)
         shell.Ok("Resume-ConsulPetSet consul @kube");
         Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
         data.AssertOnEveryServer();
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsHelm = true, NeedsConsul = "1.22")]
+    public void Release_stays_unchanged_if_its_only_server_needs_the_guard_on_a_cordoned_node(ClusterKind cluster)
+    {
+        using var release = new TestRelease(cluster, "cordonedhelm");
+        release.Install("server.replicas=1");
+        _ = new UserData(release.Namespace, HelmRelease.Set);
+        var kubectl = new Kubectl(release.Namespace);
+        string node = release.Namespace.Api.Get("pods", HelmRelease.Servers[0]).At("spec.nodeName").GetString()!;
+        string image = release.Namespace.Cluster.OtherConsulImage;
+        try
+        {
+            kubectl.Run($"cordon {node}");
+
+            string error = release.AssertRefused(
+                "PodRejected",
+                $"{TestRelease.Update} -Set @{{ 'global.image' = '{image}' }}"
+            );
+
+            Assert.Contains($"kubectl uncordon {node}", error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            kubectl.Run($"uncordon {node}");
+        }
     }
 
     private static void WaitUntilStable(params TestNamespace[] sets)

@@ -22,6 +22,7 @@ public class OperationWriterTests : FakeClusterTest
     )]
     [InlineData(OperationStepKind.SetOnDelete, null, """{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}""")]
     [InlineData(OperationStepKind.SetReplicas, 4, """{"replicas":4}""")]
+    [InlineData(OperationStepKind.SetReplicas, 0, """{"replicas":0,"template":{"spec":{}}}""")]
     [InlineData(OperationStepKind.WriteTemplate, null, """{"template":{"spec":{}}}""")]
     internal void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
     {

@@ -52,7 +52,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("sh", "-c", script);
 
         // The volume can tie the new Pod to this node. The scheduler also answers an account that cannot read nodes.
-        bool asksScheduler = CountNewPods(rollout) > CountNewPods(rollout.WithoutGuard!) && !rollout.Waivers.Preflight;
+        bool asksScheduler = CountNewPods(rollout) > CountNewPods(rollout.WithoutGuard!);
         if (asksScheduler)
         {
             ScheduleOn(pod, server.Node!);
@@ -64,9 +64,14 @@ internal sealed class GuardChecker(ClusterConnection cluster)
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
-        if (asksScheduler && result is { ExitCode: null })
+        if (asksScheduler && result is not null && StartGuardRules.CheckNode(server, result.Output) is { } refusal)
         {
-            StartGuardRules.CheckNode(server, result.Output)?.Throw(rollout.Workload.FullName);
+            if (!rollout.Waivers.Preflight)
+            {
+                throw refusal.ToException(rollout.Workload.FullName);
+            }
+
+            cluster.OnWarning?.Invoke($"{refusal.Message} The server keeps its Pod because of -Force.");
         }
 
         return result is { ExitCode: 0 };
@@ -76,18 +81,27 @@ internal sealed class GuardChecker(ClusterConnection cluster)
 
     private static void ScheduleOn(JsonObject pod, string node)
     {
-        var name = new JsonObject
-        {
-            ["key"] = "metadata.name",
-            ["operator"] = "In",
-            ["values"] = new JsonArray(node),
-        };
-        var term = new JsonObject { ["matchFields"] = new JsonArray(name) };
-        var selector = new JsonObject { ["nodeSelectorTerms"] = new JsonArray(term) };
-        var nodeAffinity = new JsonObject { ["requiredDuringSchedulingIgnoredDuringExecution"] = selector };
+        const string Required = "requiredDuringSchedulingIgnoredDuringExecution";
         JsonObject spec = pod["spec"]!.AsObject();
-        spec["affinity"] = new JsonObject { ["nodeAffinity"] = nodeAffinity };
+        JsonNode selector = spec["affinity"]?["nodeAffinity"]?[Required]?.DeepClone()
+            ?? new JsonObject { ["nodeSelectorTerms"] = new JsonArray(new JsonObject()) };
+        foreach (JsonNode? term in selector["nodeSelectorTerms"]!.AsArray())
+        {
+            term!["matchFields"] ??= new JsonArray();
+            var name = new JsonObject
+            {
+                ["key"] = "metadata.name",
+                ["operator"] = "In",
+                ["values"] = new JsonArray(node),
+            };
+            term["matchFields"]!.AsArray().Add((JsonNode)name);
+        }
+
+        spec["affinity"] = new JsonObject { ["nodeAffinity"] = new JsonObject { [Required] = selector } };
         spec.Remove("nodeName");
+
+        // With the priority of the servers, the scheduler would evict other Pods from a full node.
+        spec.Remove("priorityClassName");
     }
 
     // A complete update with the guard shows that the user has rolled it back.
