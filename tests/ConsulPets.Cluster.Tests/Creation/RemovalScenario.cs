@@ -5,6 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class RemovalScenario
 {
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Volumes_and_Pods_of_a_removed_set_stay_if_requested_and_can_be_adopted(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "removal");

@@ -9,6 +9,7 @@ public sealed class FluxScenario
     internal const string Group = "kustomize.toolkit.fluxcd.io";
 
     [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Commit_is_rolled_out_and_a_direct_change_needs_a_suspended_Kustomization(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "flux");

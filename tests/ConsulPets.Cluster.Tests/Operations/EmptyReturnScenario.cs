@@ -12,6 +12,7 @@ public sealed class EmptyReturnScenario
     private const string Hidden = "cd /consul/data; [ ! -e armed ] || rm -rf ./*";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Rollout_stops_at_the_first_server_that_returns_empty(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Get(cluster), "emptied", parameters: null);

@@ -6,6 +6,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(output)
 {
     [Scenario(ClusterKind.Sandbox)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Set_grows_and_shrinks_between_one_and_five_servers_without_losing_writes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "size");

@@ -13,6 +13,7 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
     private const string LongAgo = """{"last_seen_unix":1}""";
 
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) =>
         SuspendAndResume(cluster, "suspend and resume", ShortTimers);
 

@@ -15,6 +15,7 @@ public sealed class LostVolumesScenario
     /// them.
     /// </summary>
     [SandboxFact]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Three_empty_servers_start_no_second_cluster_beside_two_survivors()
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "split");

@@ -7,6 +7,7 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class RestartedSurvivorScenario
 {
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Repair_of_a_secured_set_keeps_every_kind_of_data(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "survivor");

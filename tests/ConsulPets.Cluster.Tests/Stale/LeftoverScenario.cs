@@ -13,6 +13,7 @@ public sealed class LeftoverScenario
     private static readonly string Hiding = MeshSet.Policy + """service_prefix "hidden" { policy = "deny" }""";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Cleanup_removes_each_dead_entry_and_no_live_one(ClusterKind cluster)
     {
         using var mesh = new MeshSet(TestCluster.Get(cluster), "leftovers");

@@ -8,6 +8,7 @@ public sealed class MarkedClaimsScenario
     private const string Claims = "persistentvolumeclaims";
 
     [Scenario(ClusterKind.Real)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Data_survives_the_deletion_of_all_claims(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "marked");

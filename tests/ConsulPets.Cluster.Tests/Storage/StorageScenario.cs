@@ -8,6 +8,7 @@ public sealed class StorageScenario(ITestOutputHelper output)
 {
     /// <summary>The process is killed after each kind of write, and the same command continues.</summary>
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Trait(Tier.Trait, Tier.CI)]
     public void Volumes_are_replaced_and_expanded_without_losing_writes(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "storage");
