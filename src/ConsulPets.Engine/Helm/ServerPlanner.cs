@@ -99,12 +99,18 @@ internal sealed class ServerPlanner(
             );
         }
 
+        // The trial then shows before Helm starts whether the node of an only server takes its new Pod.
+        if (rollout.View.IsOnlyServer)
+        {
+            guardedRollout = guardedRollout?.WithFallback(rollout);
+        }
+
         bool lacksObjects = new TemplateReferences(result).RequiredEntries.Any(entry =>
             createdObjects.Contains(entry.Name)
         );
         return plan with
         {
-            Rehearsal = guardedRollout?.WithFallback(rollout) ?? rollout,
+            Rehearsal = guardedRollout ?? rollout,
             Rehearser = rehearser,
             RollsOutFirst = !servers.ChangesTemplate && !files.AreChanged && !lacksObjects,
             AddsGuard = guardedRollout is not null,

@@ -52,7 +52,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("sh", "-c", script);
 
         // The volume can tie the new Pod to this node. The scheduler also answers an account that cannot read nodes.
-        bool asksScheduler = CountNewPods(rollout) > CountNewPods(rollout.WithoutGuard!);
+        bool asksScheduler = rollout.View.IsOnlyServer && CountNewPods(rollout) > CountNewPods(rollout.WithoutGuard!);
         if (asksScheduler)
         {
             ScheduleOn(pod, server.Node!);
