@@ -50,7 +50,11 @@ public sealed class ManagedClusterScenario
             "runAsUser|runAsGroup|fsGroup",
             ns.Api.Get("statefulsets", "consul").At("spec.template").GetRawText()
         );
-        shell.None("Compare-ConsulPetSet consul @kube");
+
+        // The server cannot start without a user, so only the objects are compared.
+        ShellResult comparison = shell.Run("Compare-ConsulPetSet consul @kube");
+        Assert.Empty(comparison.Output);
+        Assert.Equal("ComparisonIncomplete", comparison.ErrorId);
         ns.Api.Patch(
             "statefulsets",
             "consul",

@@ -84,7 +84,10 @@ public sealed class UnreachableSurvivorScenario
         ns.BootstrapWithoutGuard(shell, $"-Insecure {parameters}");
         WriteKeys(ns, shell);
         LoseTwoServers(ns, shell);
-        Wait.Until(() => ns.Api.TryPutKey("consul-1", "new"), "the empty servers start no cluster");
+        Wait.Until(
+            () => ns.Api.TryPutKey("consul-1", "new"),
+            () => $"the empty servers start no cluster:\n{ns.Api.Log("consul-1")}\n{ns.Api.Log("consul-2")}"
+        );
         ns.RunIptables("consul-0", $"-D {Rule}");
         shell.WaitUntilStable();
 
