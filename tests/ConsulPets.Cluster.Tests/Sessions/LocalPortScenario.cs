@@ -219,7 +219,8 @@ public sealed class LocalPortScenario
             $pem = 'tls.crt', 'tls.key' | ForEach-Object { [Convert]::FromBase64String($data.$_); 10 }
             Set-Content client.pem ([byte[]] $pem) -AsByteStream
             try {
-                $session = Connect-ConsulPetSet consul -Via PortForward -ClientCertificate client.pem -SetEnvironment 6>$null
+                $session =
+                    Connect-ConsulPetSet consul -Via PortForward -ClientCertificate client.pem -SetEnvironment 6>$null
                 $session.LocalAddress
                 consul members
                 $env:CONSUL_CLIENT_CERT = $env:CONSUL_CLIENT_KEY = $null
