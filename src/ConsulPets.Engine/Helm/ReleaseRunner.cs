@@ -313,7 +313,8 @@ internal sealed class ReleaseRunner(
             PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
                 PrepareRolloutAsync(change with { HasGuard = true }, cancellationToken)
             );
-            rollout = guardedRollout?.WithFallback(rollout) ?? rollout;
+            bool getsPodsLater = !servers.Rehearsal!.NeedsPodOnlyForGuard;
+            rollout = guardedRollout?.WithFallback(rollout, getsPodsLater) ?? rollout;
         }
 
         await RunAsync(rollout, cancellationToken);

@@ -74,24 +74,34 @@ internal static class StartGuardRules
         );
     }
 
-    /// <summary>Refuses to replace the Pod of an only server for the guard while its node takes no new Pods.</summary>
+    /// <summary>Returns whether a node is cordoned or tainted.</summary>
     /// <param name="problem">Why a Pod for that node did not start, with the scheduler's message.</param>
-    public static PlanRefusal? CheckNode(ObservedPod server, string problem)
-    {
-        bool isCordoned = problem.Contains("were unschedulable", StringComparison.Ordinal);
-        if (!isCordoned && !problem.Contains("untolerated taint", StringComparison.Ordinal))
-        {
-            return null;
-        }
+    public static bool IsNodeClosed(string problem) =>
+        IsCordoned(problem) || problem.Contains("untolerated taint", StringComparison.Ordinal);
 
-        const string Alternative = "To keep the Pod and accept that loss, add -Force.";
+    /// <summary>Refuses to replace the Pod of an only server for the guard while its node takes no new Pods.</summary>
+    /// <param name="nodeProblem">See <see cref="IsNodeClosed"/>.</param>
+    /// <param name="moveProblem">Why a Pod with the server's volumes did not run on another node.</param>
+    public static PlanRefusal RefuseNewPod(
+        ObservedWorkload workload,
+        ObservedPod server,
+        string nodeProblem,
+        string moveProblem
+    )
+    {
+        Advice openNode = IsCordoned(nodeProblem)
+            ? Advice.Run("To allow new Pods", $"kubectl uncordon {server.Node}")
+            : Advice.Run("To see the taints", $"kubectl describe node {server.Node}");
         return new PlanRefusal(
             ErrorId.PodRejected,
             $"{server.Name} needs a new Pod with the start guard, but its node {server.Node} takes no new Pods. "
+                + $"A trial with its volume did not run on another node: {Phrases.EndWithPeriod(moveProblem)} "
                 + "A restart without the guard makes dropped writes permanent.",
-            isCordoned
-                ? Advice.Run($"{Alternative} To allow new Pods", $"kubectl uncordon {server.Node}")
-                : Advice.Run($"{Alternative} To see the taints", $"kubectl describe node {server.Node}")
+            openNode
+                + Advice.Run(
+                    ". To keep the Pod and accept that loss, add -Force. If you know that the server can move",
+                    $"Update-ConsulPetSet {workload.Name} -StartGuard"
+                )
         );
     }
 
@@ -182,6 +192,8 @@ internal static class StartGuardRules
         view.IsOnlyServer
         && view.Observation.DataComparison is { HasMeshData: true } or { SkipReason: not null }
         && view.Pods.All(static pod => pod.KeepsData);
+
+    private static bool IsCordoned(string problem) => problem.Contains("were unschedulable", StringComparison.Ordinal);
 
     private static bool CanChangeTemplate(OperationView view) =>
         view.Workload.GitOpsController is null && view.Pods.All(static pod => pod.Ready);

@@ -71,7 +71,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         var data = new UserData(ns);
         var kubectl = new Kubectl(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
-        string node = ns.Api.Get("pods", "consul-0").At("spec.nodeName").GetString()!;
+        string node = TieVolumeToNode(ns, "consul-0");
         try
         {
             kubectl.Run($"cordon {node}");
@@ -81,6 +81,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
             Assert.Equal("PodRejected", restart.ErrorId);
             string advice = restart.Errors[0].ErrorDetails.RecommendedAction;
             Assert.Contains($"kubectl uncordon {node}", advice, StringComparison.Ordinal);
+            Assert.Contains("node affinity", $"{restart.Errors[0]}", StringComparison.Ordinal);
             Assert.Empty(ns.ReplacedPods(uids));
 
             shell.Ok("Restart-ConsulPetSet consul @kube -InPlace -Force -WarningAction SilentlyContinue");
@@ -108,7 +109,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         release.Install("server.replicas=1");
         _ = new UserData(release.Namespace, HelmRelease.Set);
         var kubectl = new Kubectl(release.Namespace);
-        string node = release.Namespace.Api.Get("pods", HelmRelease.Servers[0]).At("spec.nodeName").GetString()!;
+        string node = TieVolumeToNode(release.Namespace, HelmRelease.Servers[0]);
         string image = release.Namespace.Cluster.OtherConsulImage;
         try
         {
@@ -125,6 +126,96 @@ public sealed class DrainScenario(ITestOutputHelper output)
         {
             kubectl.Run($"uncordon {node}");
         }
+    }
+
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.22")]
+    public void Only_server_on_a_tainted_node_gets_the_guard_on_another_node_if_its_volume_can_move(ClusterKind cluster)
+    {
+        using var ns = new TestNamespace(cluster, "tainted");
+        using Shell shell = ns.Shell();
+        SlowColdStartScenario.BootstrapNeverGuarded(ns, shell, "-Replicas 1");
+        var data = new UserData(ns);
+        var kubectl = new Kubectl(ns);
+        string node = GetNode(ns, "consul-0");
+        try
+        {
+            kubectl.Run($"taint node {node} {ns.Name}:NoSchedule");
+
+            shell.Ok("Restart-ConsulPetSet consul @kube -InPlace");
+        }
+        finally
+        {
+            kubectl.Run($"taint node {node} {ns.Name}-");
+        }
+
+        Assert.NotEqual(node, GetNode(ns, "consul-0"));
+        Assert.StartsWith(StartGuardScenario.Guarded, ns.ReadStartGuardReport("consul-0"), StringComparison.Ordinal);
+        data.AssertOnEveryServer();
+    }
+
+    [Scenario(
+        ClusterKind.Real,
+        NeedsRealCluster = true,
+        NeedsKubectl = true,
+        NeedsHelm = true,
+        NeedsModernImages = true
+    )]
+    public async Task Upgrade_that_replaces_the_Pod_anyway_waits_for_a_cordoned_node_if_the_image_comes_first(
+        ClusterKind cluster
+    )
+    {
+        using var release = new TestRelease(cluster, "cordonedimage");
+        (string oldImage, string newImage) = TestCluster.ModernImages!.Value;
+        release.Install($"server.replicas=1,global.image={oldImage}");
+        var data = new UserData(release.Namespace, HelmRelease.Set);
+        var kubectl = new Kubectl(release.Namespace);
+        string node = TieVolumeToNode(release.Namespace, HelmRelease.Servers[0]);
+
+        // The affinity needs a new Pod, and the old image rejects the setting.
+        string values = release.WriteValues(
+            newImage,
+            "server: { replicas: 1, affinity: false, settings: { feature_gates: { bootstrap: {} } } }"
+        );
+        Task upgrade;
+        try
+        {
+            kubectl.Run($"cordon {node}");
+
+            upgrade = Task.Run(() => release.Shell.Ok($"{TestRelease.Update} -Values '{values}'"));
+            Wait.Until(() => upgrade.IsCompleted || IsServerPending(), "the server gets no new Pod");
+        }
+        finally
+        {
+            kubectl.Run($"uncordon {node}");
+        }
+
+        await upgrade;
+        release.AssertComplete(newImage);
+        string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
+        Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
+        data.AssertOnEveryServer(HelmRelease.Set);
+
+        bool IsServerPending() =>
+            kubectl
+                .Run("get pods --field-selector status.phase=Pending -o name")
+                .Contains(HelmRelease.Servers[0], StringComparison.Ordinal);
+    }
+
+    private static string GetNode(TestNamespace ns, string server) =>
+        ns.Api.Get("pods", server).At("spec.nodeName").GetString()!;
+
+    /// <returns>The node of the server.</returns>
+    private static string TieVolumeToNode(TestNamespace ns, string server)
+    {
+        string node = GetNode(ns, server);
+        string patch = $$"""
+            { "spec": { "nodeAffinity": { "required": { "nodeSelectorTerms": [
+              { "matchExpressions": [{ "key": "kubernetes.io/hostname", "operator": "In", "values": ["{{node}}"] }] }
+            ] } } } }
+            """;
+        string volume = Assert.Single(ns.Api.List("persistentvolumeclaims")).At("spec.volumeName").GetString()!;
+        ns.Api.Patch("persistentvolumes", volume, patch);
+        return node;
     }
 
     private static void WaitUntilStable(params TestNamespace[] sets)

@@ -7,6 +7,9 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Finds out whether servers can get a start guard that the user has not asked for.</summary>
 internal sealed class GuardChecker(ClusterConnection cluster)
 {
+    // With the priority of the servers, the scheduler would evict other Pods from a full node.
+    private const string Priority = "priorityClassName";
+
     /// <param name="rollout">The operation without the guard.</param>
     /// <param name="isRollback">See <see cref="StartGuardRules.NeedsGuard"/>.</param>
     public async Task<bool> ShouldAddAsync(
@@ -37,47 +40,88 @@ internal sealed class GuardChecker(ClusterConnection cluster)
     /// <exception cref="ConsulPetsException">PodRejected.</exception>
     public async Task<bool> CanRunAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
-        PreparedTemplate template = rollout.Template!;
         ObservedPod server = rollout.Observation.Set.Pods[0];
-        cluster.OnWaiting?.Invoke($"checking whether {template.Image} can run the start guard");
+        cluster.OnWaiting?.Invoke($"checking whether {rollout.Template!.Image} can run the start guard");
+        JsonObject pod = BuildPod(rollout, server.Node);
+        if (!rollout.View.IsOnlyServer || !rollout.NeedsPodOnlyForGuard)
+        {
+            return await RunAsync(pod, cancellationToken) is { ExitCode: 0 };
+        }
+
+        // The scheduler also answers an account that cannot read nodes and volumes.
+        ScheduleOn(pod, server.Node!);
+        TemporaryPodResult result = await RunAsync(pod, cancellationToken);
+        if (!StartGuardRules.IsNodeClosed(result.Output))
+        {
+            return result is { ExitCode: 0 };
+        }
+
+        TemporaryPodResult move = await RunAsync(BuildPodWithClaims(rollout, server), cancellationToken);
+        if (move.ExitCode is not null)
+        {
+            return move.ExitCode == 0;
+        }
+
+        PlanRefusal refusal = StartGuardRules.RefuseNewPod(rollout.Workload, server, result.Output, move.Output);
+        if (!rollout.Waivers.Preflight)
+        {
+            throw refusal.ToException(rollout.Workload.FullName);
+        }
+
+        cluster.OnWarning?.Invoke($"{refusal.Message} The server keeps its Pod because of -Force.");
+        return false;
+    }
+
+    private static JsonObject BuildPod(PreparedRollout rollout, string? node)
+    {
+        PreparedTemplate template = rollout.Template!;
         JsonObject pod = ImageCheckPod.Build(
             rollout.Workload,
             $"{rollout.Workload.Name}-guard-check",
             template.TrialTemplate,
             template.Image,
-            server.Node,
+            node,
             template.ConfigMap
         );
         string script = ShellScript.ReadWithoutComments("guard-check.sh");
         pod["spec"]!["containers"]![0]!["command"] = new JsonArray("sh", "-c", script);
-
-        // The volume can tie the new Pod to this node. The scheduler also answers an account that cannot read nodes.
-        bool asksScheduler = rollout.View.IsOnlyServer && CountNewPods(rollout) > CountNewPods(rollout.WithoutGuard!);
-        if (asksScheduler)
-        {
-            ScheduleOn(pod, server.Node!);
-        }
-
-        TemporaryPodResult? result = await cluster.TryAsync(
-            "cannot check whether the image runs the start guard",
-            () => new TemporaryPod(cluster) { WaitsForNode = false }.RunAsync(pod, cancellationToken),
-            ErrorId.KubernetesForbidden,
-            ErrorId.KubernetesInvalid
-        );
-        if (asksScheduler && result is not null && StartGuardRules.CheckNode(server, result.Output) is { } refusal)
-        {
-            if (!rollout.Waivers.Preflight)
-            {
-                throw refusal.ToException(rollout.Workload.FullName);
-            }
-
-            cluster.OnWarning?.Invoke($"{refusal.Message} The server keeps its Pod because of -Force.");
-        }
-
-        return result is { ExitCode: 0 };
+        return pod;
     }
 
-    private static int CountNewPods(PreparedRollout rollout) => rollout.Plan(rollout.Observation).NewPods.Count;
+    // The scheduler looks for a node that can use the claims. The kubelet ignores volumes that no container mounts.
+    private static JsonObject BuildPodWithClaims(PreparedRollout rollout, ObservedPod server)
+    {
+        JsonObject pod = BuildPod(rollout, node: null);
+        JsonObject spec = pod["spec"]!.AsObject();
+        JsonArray volumes = spec["volumes"]!.AsArray();
+        foreach (string claim in server.Claims)
+        {
+            volumes.Add((JsonNode)HelperPod.CreateClaimVolume($"guard-check-{volumes.Count}", claim));
+        }
+
+        JsonElement container = ConsulContainer.Find(rollout.Template!.TrialTemplate.GetProperty("spec"));
+        if (container.Find("resources") is { } resources)
+        {
+            spec["containers"]![0]!["resources"] = JsonObject.Create(resources);
+        }
+
+        spec.Remove(Priority);
+        return pod;
+    }
+
+    private async Task<TemporaryPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await new TemporaryPod(cluster) { WaitsForNode = false }.RunAsync(pod, cancellationToken);
+        }
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
+        {
+            cluster.OnVerbose?.Invoke($"cannot check whether the image runs the start guard: {exception.Message}");
+            return new TemporaryPodResult(null, exception.Message);
+        }
+    }
 
     private static void ScheduleOn(JsonObject pod, string node)
     {
@@ -99,9 +143,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
 
         spec["affinity"] = new JsonObject { ["nodeAffinity"] = new JsonObject { [Required] = selector } };
         spec.Remove("nodeName");
-
-        // With the priority of the servers, the scheduler would evict other Pods from a full node.
-        spec.Remove("priorityClassName");
+        spec.Remove(Priority);
     }
 
     // A complete update with the guard shows that the user has rolled it back.
