@@ -51,6 +51,7 @@ public sealed class EmptyReturnScenario
         using var set = new BrokenSet(TestCluster.Get(cluster), "emptied-one", "-Replicas 1");
         Patch(set, "containers/0/command", Command("rm -rf /consul/data/*"));
         set.Shell.Ok("Wait-ConsulPetSet consul @kube -For Updated");
+        set.Shell.AcceptData(set.WaitForFirstCheck("Data", "The servers lost all data"));
         set.Ns.Api.PutKey("consul-0", "kept");
         set.WaitForFirstCheck("Volumes", "The command of the container 'consul' empties the data folder");
 

@@ -1,3 +1,5 @@
+using System.Management.Automation;
+
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>Each start is slow, and a client writes intentions all the time.</summary>
@@ -79,7 +81,7 @@ public sealed class SingleCrashScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public void Without_the_guard_crashes_lose_data_and_the_plain_checks_ask_for_a_comparison(ClusterKind cluster)
+    public void Without_the_guard_crashes_lose_data_and_the_plain_checks_find_that(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "noguard");
         using Shell shell = ns.Shell();
@@ -90,14 +92,12 @@ public sealed class SingleCrashScenario
 
         ns.Crash(follower);
         Assert.Equal([follower], data.FindMissingItems(ns).Select(static item => item.Server).Distinct());
-        Wait.Until(
-            () => Pods().Contains($"{follower} restarted without the start guard", StringComparison.Ordinal),
-            Pods
-        );
+        Wait.Until(() => Data().Text("Result") == "Failed", () => $"{Data()}");
+        Assert.Contains(follower, Data().Text("Detail"), StringComparison.Ordinal);
 
         ns.Crash(UserData.CurrentServers(ns));
         Assert.Contains(data.FindMissingItems(ns), item => item.Server != follower);
 
-        string Pods() => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Pods").Text("Detail");
+        PSObject Data() => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Data");
     }
 }
