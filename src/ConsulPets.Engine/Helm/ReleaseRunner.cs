@@ -313,8 +313,10 @@ internal sealed class ReleaseRunner(
             PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
                 PrepareRolloutAsync(change with { HasGuard = true }, cancellationToken)
             );
-            bool getsPodsLater = !servers.Rehearsal!.NeedsPodOnlyForGuard;
-            rollout = guardedRollout?.WithFallback(rollout, getsPodsLater) ?? rollout;
+            rollout = guardedRollout?.WithFallback(rollout) ?? rollout;
+
+            // This can refuse, and the servers are then unchanged.
+            rollout = await preparer.TryGuardAsync(rollout, cancellationToken);
         }
 
         await RunAsync(rollout, cancellationToken);

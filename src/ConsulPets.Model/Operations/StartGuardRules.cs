@@ -99,7 +99,8 @@ internal static class StartGuardRules
                 + "A restart without the guard makes dropped writes permanent.",
             openNode
                 + Advice.Run(
-                    ". To keep the Pod and accept that loss, add -Force. If you know that the server can move",
+                    ". To restart in the Pod and accept that loss, add -Force. "
+                        + "To add the guard first, which stops Consul until a node takes the new Pod",
                     $"Update-ConsulPetSet {workload.Name} -StartGuard"
                 )
         );

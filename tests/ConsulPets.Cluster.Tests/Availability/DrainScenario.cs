@@ -160,9 +160,7 @@ public sealed class DrainScenario(ITestOutputHelper output)
         NeedsHelm = true,
         NeedsModernImages = true
     )]
-    public async Task Upgrade_that_replaces_the_Pod_anyway_waits_for_a_cordoned_node_if_the_image_comes_first(
-        ClusterKind cluster
-    )
+    public void Release_stays_unchanged_if_its_only_server_needs_the_image_first_on_a_cordoned_node(ClusterKind cluster)
     {
         using var release = new TestRelease(cluster, "cordonedimage");
         (string oldImage, string newImage) = TestCluster.ModernImages!.Value;
@@ -171,34 +169,31 @@ public sealed class DrainScenario(ITestOutputHelper output)
         var kubectl = new Kubectl(release.Namespace);
         string node = TieVolumeToNode(release.Namespace, HelmRelease.Servers[0]);
 
-        // The affinity needs a new Pod, and the old image rejects the setting.
+        // The affinity needs a new Pod anyway, and the old image rejects the setting.
         string values = release.WriteValues(
             newImage,
             "server: { replicas: 1, affinity: false, settings: { feature_gates: { bootstrap: {} } } }"
         );
-        Task upgrade;
+        string upgrade = $"{TestRelease.Update} -Values '{values}'";
         try
         {
             kubectl.Run($"cordon {node}");
 
-            upgrade = Task.Run(() => release.Shell.Ok($"{TestRelease.Update} -Values '{values}'"));
-            Wait.Until(() => upgrade.IsCompleted || IsServerPending(), "the server gets no new Pod");
+            string error = release.AssertRefused("PodRejected", upgrade);
+
+            Assert.Contains($"kubectl uncordon {node}", error, StringComparison.Ordinal);
+            release.AssertComplete(oldImage);
         }
         finally
         {
             kubectl.Run($"uncordon {node}");
         }
 
-        await upgrade;
+        release.Shell.Ok(upgrade);
         release.AssertComplete(newImage);
         string? report = release.Namespace.ReadStartGuardReport(HelmRelease.Servers[0]);
         Assert.StartsWith(StartGuardScenario.Guarded, report, StringComparison.Ordinal);
         data.AssertOnEveryServer(HelmRelease.Set);
-
-        bool IsServerPending() =>
-            kubectl
-                .Run("get pods --field-selector status.phase=Pending -o name")
-                .Contains(HelmRelease.Servers[0], StringComparison.Ordinal);
     }
 
     private static string GetNode(TestNamespace ns, string server) =>

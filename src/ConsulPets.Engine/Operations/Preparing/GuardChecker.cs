@@ -43,7 +43,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
         ObservedPod server = rollout.Observation.Set.Pods[0];
         cluster.OnWaiting?.Invoke($"checking whether {rollout.Template!.Image} can run the start guard");
         JsonObject pod = BuildPod(rollout, server.Node);
-        if (!rollout.View.IsOnlyServer || !rollout.NeedsPodOnlyForGuard)
+        if (!rollout.View.IsOnlyServer || CountNewPods(rollout) <= CountNewPods(rollout.WithoutGuard!))
         {
             return await RunAsync(pod, cancellationToken) is { ExitCode: 0 };
         }
@@ -68,9 +68,11 @@ internal sealed class GuardChecker(ClusterConnection cluster)
             throw refusal.ToException(rollout.Workload.FullName);
         }
 
-        cluster.OnWarning?.Invoke($"{refusal.Message} The server keeps its Pod because of -Force.");
+        cluster.OnWarning?.Invoke($"{refusal.Message} The server restarts in its Pod because of -Force.");
         return false;
     }
+
+    private static int CountNewPods(PreparedRollout rollout) => rollout.Plan(rollout.Observation).NewPods.Count;
 
     private static JsonObject BuildPod(PreparedRollout rollout, string? node)
     {

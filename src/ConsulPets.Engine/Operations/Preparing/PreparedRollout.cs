@@ -34,10 +34,7 @@ internal sealed record PreparedRollout
     /// The operation without the start guard, which runs instead if the image cannot run the guard. Null if that needs
     /// no check.
     /// </summary>
-    public PreparedRollout? WithoutGuard { get; private init; }
-
-    /// <summary>Whether the servers would keep their Pods during the whole command without the guard.</summary>
-    public bool NeedsPodOnlyForGuard { get; private init; }
+    public PreparedRollout? WithoutGuard { get; init; }
 
     public RolloutChecks Checks { get; }
 
@@ -80,18 +77,9 @@ internal sealed record PreparedRollout
     private RolloutContext Subject { get; }
 
     /// <summary>Sets <see cref="WithoutGuard"/>.</summary>
-    /// <param name="getsPodsLater">Whether a later step of the command replaces the Pods anyway.</param>
     /// <returns>Null if the servers get no guard, because they run scripts.</returns>
-    public PreparedRollout? WithFallback(PreparedRollout withoutGuard, bool getsPodsLater = false)
-    {
-        if (Operation.HasStartGuard is not true)
-        {
-            return null;
-        }
-
-        bool addsPods = Plan(Observation).NewPods.Count > withoutGuard.Plan(withoutGuard.Observation).NewPods.Count;
-        return this with { WithoutGuard = withoutGuard, NeedsPodOnlyForGuard = addsPods && !getsPodsLater };
-    }
+    public PreparedRollout? WithFallback(PreparedRollout withoutGuard) =>
+        Operation.HasStartGuard is true ? this with { WithoutGuard = withoutGuard } : null;
 
     /// <summary>Returns the steps that are left.</summary>
     public ConsulPetPlan Plan(OperationObservation observation)

@@ -199,18 +199,8 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     /// </exception>
     public async Task<PreparedRollout> RefreshAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
+        rollout = await TryGuardAsync(rollout, cancellationToken);
         ObservedWorkload workload = rollout.Workload;
-        if (
-            rollout.WithoutGuard is { } fallback
-            && !await new GuardChecker(cluster).CanRunAsync(rollout, cancellationToken)
-        )
-        {
-            cluster.OnInformation?.Invoke(
-                $"The change of {workload.FullName} continues without the start guard, "
-                    + $"because the check of {rollout.Template!.Image} has not shown that it can run the guard."
-            );
-            rollout = fallback;
-        }
 
         // A script confirms at once. A person takes longer, and then anything can have changed.
         bool isFresh = Freshness.IsFresh(rollout.PreparedAt, cluster.Clock);
@@ -237,6 +227,27 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
             cancellationToken,
             confirmedRollout: rollout
         );
+    }
+
+    /// <summary>Chooses between an operation and its <see cref="PreparedRollout.WithoutGuard"/>.</summary>
+    /// <exception cref="ConsulPetsException">PodRejected.</exception>
+    public async Task<PreparedRollout> TryGuardAsync(PreparedRollout rollout, CancellationToken cancellationToken)
+    {
+        if (rollout.WithoutGuard is not { } fallback)
+        {
+            return rollout;
+        }
+
+        if (await new GuardChecker(cluster).CanRunAsync(rollout, cancellationToken))
+        {
+            return rollout with { WithoutGuard = null };
+        }
+
+        cluster.OnInformation?.Invoke(
+            $"The change of {rollout.Workload.FullName} continues without the start guard, "
+                + $"because the check of {rollout.Template!.Image} has not shown that it can run the guard."
+        );
+        return fallback;
     }
 
     /// <summary>Returns the automatic rollback of a failed operation. The caller holds the Lease.</summary>
