@@ -67,9 +67,12 @@ public sealed class LeavingScenario
             FalseGossip.ReportAsLeft(servers[leader].Text("PodIP"), follower, time: 2000);
         }
 
+        // The followers still count if Autopilot is modern, and if the contacted agent is not the deceived leader.
+        string detail = shell.WaitForCheck("Members", "Failed").Text("Detail");
+        bool countsFollowers = isModern && detail.Contains("the leader reports", StringComparison.Ordinal);
+        string fix = countsFollowers ? "Restart-ConsulPet *" : "Repair-ConsulQuorum *";
+
         // Only the first check with a command shows it, which can be 'Voters'.
-        shell.WaitForCheck("Members", "Failed");
-        string fix = isModern ? "Restart-ConsulPet *" : "Repair-ConsulQuorum *";
         Wait.Until(
             () => shell.Ok($"Test-ConsulPetSet consul @kube | Where-Object Fix -like '{fix}'").Output.Count > 0,
             () => shell.Show("Test-ConsulPetSet consul @kube")
