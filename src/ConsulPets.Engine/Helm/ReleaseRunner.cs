@@ -315,7 +315,7 @@ internal sealed class ReleaseRunner(
             );
             rollout = guardedRollout?.WithFallback(rollout) ?? rollout;
 
-            // This can refuse, and the servers are then unchanged.
+            // A refusal must not count as a change of the servers.
             rollout = await preparer.TryGuardAsync(rollout, cancellationToken);
         }
 

@@ -100,6 +100,7 @@ internal static class StartGuardRules
             openNode
                 + Advice.Run(
                     ". To restart in the Pod and accept that loss, add -Force. "
+                        + "That does not help if the change needs a new Pod anyway. "
                         + "To add the guard first, which stops Consul until a node takes the new Pod",
                     $"Update-ConsulPetSet {workload.Name} -StartGuard"
                 )
