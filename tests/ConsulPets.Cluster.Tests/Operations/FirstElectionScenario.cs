@@ -24,7 +24,9 @@ public sealed class FirstElectionScenario(ITestOutputHelper output)
         using var ns = new TestNamespace(cluster, "two-nodes");
         using var chart = new ChartMesh(ns, output);
         var steps = new FindingSteps(ns, chart.Shell, output);
-        chart.InstallRelease(OnlyServers, $"--set-literal=server.affinity={TwoNodes}\n{OnePerNode}");
+
+        // A hook of chart 2.1 would wait for a leader.
+        chart.InstallRelease(OnlyServers, "--no-hooks", $"--set-literal=server.affinity={TwoNodes}\n{OnePerNode}");
         steps.WaitForFirst(TestChart, "^Pods: Failed: No node accepts");
 
         chart.Upgrade(Pause, $"--set-literal=server.affinity={TwoNodes}");
