@@ -82,28 +82,17 @@ internal static class StartGuardRules
     /// <summary>Refuses to replace the Pod of an only server for the guard while its node takes no new Pods.</summary>
     /// <param name="nodeProblem">See <see cref="IsNodeClosed"/>.</param>
     /// <param name="moveProblem">Why a Pod with the server's volumes did not run on another node.</param>
-    public static PlanRefusal RefuseNewPod(
-        ObservedWorkload workload,
-        ObservedPod server,
-        string nodeProblem,
-        string moveProblem
-    )
+    public static PlanRefusal RefuseNewPod(ObservedPod server, string nodeProblem, string moveProblem)
     {
-        Advice openNode = IsCordoned(nodeProblem)
-            ? Advice.Run("To allow new Pods", $"kubectl uncordon {server.Node}")
-            : Advice.Run("To see the taints", $"kubectl describe node {server.Node}");
+        const string Alternative = "If only the guard needs the new Pod, -Force keeps the Pod and accepts that loss.";
         return new PlanRefusal(
             ErrorId.PodRejected,
             $"{server.Name} needs a new Pod with the start guard, but its node {server.Node} takes no new Pods. "
                 + $"A trial with its volume did not run on another node: {Phrases.EndWithPeriod(moveProblem)} "
                 + "A restart without the guard makes dropped writes permanent.",
-            openNode
-                + Advice.Run(
-                    ". To restart in the Pod and accept that loss, add -Force. "
-                        + "That does not help if the change needs a new Pod anyway. "
-                        + "To add the guard first, which stops Consul until a node takes the new Pod",
-                    $"Update-ConsulPetSet {workload.Name} -StartGuard"
-                )
+            IsCordoned(nodeProblem)
+                ? Advice.Run($"{Alternative} To allow new Pods", $"kubectl uncordon {server.Node}")
+                : Advice.Run($"{Alternative} To see the taints", $"kubectl describe node {server.Node}")
         );
     }
 

@@ -62,7 +62,7 @@ internal sealed class GuardChecker(ClusterConnection cluster)
             return move.ExitCode == 0;
         }
 
-        PlanRefusal refusal = StartGuardRules.RefuseNewPod(rollout.Workload, server, result.Output, move.Output);
+        PlanRefusal refusal = StartGuardRules.RefuseNewPod(server, result.Output, move.Output);
         if (!rollout.Waivers.Preflight)
         {
             throw refusal.ToException(rollout.Workload.FullName);
